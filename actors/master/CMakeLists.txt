@@ -53,7 +53,7 @@ agora_library(actors/master_decisions
           operator/node_report_table.cpp operator/operator_table.cpp
           operator/own_view.cpp operator/request_access.cpp
           operator/sharing_listings.cpp operator/tool_desk.cpp
-          operator/tool_listings.cpp
+          operator/receipt_handler.cpp operator/tool_listings.cpp
           orphans/orphan_handler.cpp orphans/orphan_requests.cpp
           roles/role_forecast.cpp roles/role_handler.cpp roles/role_requests.cpp
           rotation/rotation_handler.cpp rotation/rotation_planner.cpp

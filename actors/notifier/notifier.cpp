@@ -3,9 +3,9 @@
 #include "actors/notifier/notifier.hpp"
 
 #include "actors/notifier/doctor_source.hpp"
-#include "actors/web/destinations.hpp"
 #include "actors/notify/message_planner.hpp"
 #include "actors/notify/requests.hpp"
+#include "actors/web/destinations.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/utf8.hpp"

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/web/master_routes.hpp"
 #include "actors/web/forwarder.hpp"
+#include "actors/web/master_routes.hpp"
 
 // Where a master forwards to, and with which credential. A client names an id,
 // never an address. Its token goes to masters only; all others get a ticket.

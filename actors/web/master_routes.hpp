@@ -6,7 +6,8 @@
 #include "actors/mesos_api/protocol/legacy_json.hpp"
 #include "actors/mesos_api/protocol/router.hpp"
 
-// These routes share a master's port, its router and its reader with Mesos' API.
+// These routes share a master's port, its router and its reader with Mesos'
+// API.
 
 namespace agora::web {
 
@@ -19,5 +20,6 @@ using mesos::master_reader;
 using mesos::response_for;
 using mesos::router;
 using mesos::text_response;
+using mesos::to_seconds;
 
 } // namespace agora::web

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/web/master_routes.hpp"
 #include "actors/scheduler_survey/scheduler_survey.hpp"
+#include "actors/web/master_routes.hpp"
 
 namespace agora::web {
 

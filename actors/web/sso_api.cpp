@@ -159,7 +159,7 @@ sso_api::ask_leader(session::ToolRequest request) const {
   if (future.wait_for(timeout) != std::future_status::ready)
     return fail(errc::unreachable, "no leader answers");
   auto got = future.get();
-  auto refusal = got ? error_of(*got) : got.error();
+  auto refusal = got ? mesos::error_of(*got) : got.error();
   if (!got || code_of(refusal) == errc::not_leader)
     return fail(errc::unreachable, "no leader answers: " + text_of(refusal));
   if (refusal)

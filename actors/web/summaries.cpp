@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/summaries.hpp"
 
-#include "actors/web/master_routes.hpp"
 #include "actors/web/destinations.hpp"
+#include "actors/web/master_routes.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/policy_fields.hpp"
 
@@ -96,7 +96,7 @@ void write_external_volumes(master_reader& reader, json_stream& out) {
 
 void write_scalars(json_stream& out, const char* key,
                    const wire_resources& list) {
-  scalar_sums sums;
+  mesos::scalar_sums sums;
   sums.add(list);
   out.key(key).object();
   for (const auto& one : sums.to_wire())

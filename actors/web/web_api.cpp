@@ -4,6 +4,7 @@
 
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
+#include "actors/notify/requests.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/drill_route.hpp"
 #include "actors/web/history_route.hpp"
@@ -11,7 +12,6 @@
 #include "actors/web/sso_api.hpp"
 #include "actors/web/summaries.hpp"
 #include "actors/web/usage_history.hpp"
-#include "actors/notify/requests.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/json/json_codec.hpp"
@@ -183,7 +183,7 @@ struct leader_routes {
 } // namespace
 
 void add_web_api(router& routes, master_handles& node,
- const mesos::api_options& options,
+                 const mesos::leader_link& link,
                  const std::map<std::string, std::string_view>& files) {
   // The page has the login, and no data.
   routes.add("ui", permission::none, lane::direct,
@@ -196,7 +196,7 @@ void add_web_api(router& routes, master_handles& node,
              });
   routes.add("agora/exec", permission::operate, lane::attached,
              std::bind_front(relay_exec, node), "POST");
-  auto sso = std::make_shared<sso_api>(options.leader);
+  auto sso = std::make_shared<sso_api>(link);
   sso->add_routes(routes);
   node.add_metrics = std::bind_front(&sso_api::add_metrics, sso);
   const leader_routes leader{routes, node};

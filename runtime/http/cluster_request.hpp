@@ -4,6 +4,7 @@
 
 #include "runtime/http/http_client.hpp"
 #include "runtime/security/client_credentials.hpp"
+#include "runtime/security/node_connector.hpp"
 #include "runtime/security/revoked_servers.hpp"
 
 #include <optional>
@@ -20,6 +21,7 @@ inline http_client_options with_credentials(http_client_options options,
                                             = std::nullopt) {
   if (options.connect_timeout.count() == 0)
     options.connect_timeout = cluster_connect_timeout;
+  options.connect = node_connector;
   if (auto own = process_credentials(); own && *own) {
     options.ca = (*own)->tls->material().ca;
     options.check_server = check_not_revoked;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/http/http_message.hpp"
+#include "runtime/process/unique_fd.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -56,6 +57,9 @@ struct http_client_options {
   /// The server may get the request twice, as with GET. Only such requests
   /// share connections; each other one costs a TLS handshake.
   bool is_repeatable = false;
+  /// If set, it makes each connection, to HOST:PORT of the URL. It may block,
+  /// so it is not for http_client.
+  result<unique_fd> (*connect)(const std::string&) = nullptr;
 };
 
 /// Blocks until the exchange is over.

@@ -4,6 +4,7 @@
 
 #include "runtime/base/result.hpp"
 #include "runtime/http/http_message.hpp"
+#include "runtime/process/unique_fd.hpp"
 
 #include <chrono>
 #include <functional>
@@ -62,6 +63,13 @@ public:
     return std::nullopt;
   }
 
+  /// Answers 101, and then passes bytes between the client and `socket`, which
+  /// it takes over, until either closes or the client's credential is revoked.
+  virtual void switch_protocols(const std::string& /*protocol*/,
+                                unique_fd /*socket*/) {
+    // nop
+  }
+
   /// False once the client is gone.
   virtual bool is_open() const = 0;
 };
@@ -97,6 +105,12 @@ struct http_server_options {
   /// If set, the server speaks TLS, and each request has its principal before
   /// its body is read. Responses with the status 401 or 403 are audited.
   std::shared_ptr<access_guard> guard;
+  /// With a guard: how many requests without a valid credential one client may
+  /// send at once, and a tenth of that each second; then 429. 0: no limit.
+  size_t stranger_requests = 0;
+  /// If set, it can reword each response with a status from 400 on, given the
+  /// request's target.
+  std::function<void(std::string_view, http_response&)> reword_error;
 };
 
 /// An HTTP/1.1 server on a thread of its own. Errors of its own are JSON

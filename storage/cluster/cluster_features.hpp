@@ -75,7 +75,10 @@ inline constexpr cluster_feature
   backup_uploads{23, "backups of the cluster in a repository"},
   // Restores also have a trial, and can be undone.
   volume_data{23, "records of the data in volumes"},
-  volume_growth{23, "changes of volumes that are in use"};
+  volume_growth{23, "changes of volumes that are in use"},
+  receipts{24, "idempotency keys"},
+  projects{24, "tokens for a project"},
+  cluster_name{24, "names of a cluster"};
 // clang-format on
 
 } // namespace feature

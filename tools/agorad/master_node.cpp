@@ -324,12 +324,12 @@ result<running_node> start(const master_node_settings& settings,
     return all;
   };
   declare_master_latencies();
-  http->extend = [&http](mesos::router& routes, mesos::master_handles& own) {
-    web::add_web_api(routes, own, *http, web_ui_files());
+  http->extend = [leader = http->leader, guard](mesos::router& routes, mesos::master_handles& own) {
+    web::add_web_api(routes, own, leader, web_ui_files());
     return std::make_shared<std::jthread>(
-      notify::start_notifier(own, http->guard != nullptr));
+      notify::start_notifier(own, guard != nullptr));
   };
-  auto api = mesos::serve_master(*http, system, node->master,
+  auto api = mesos::serve_master(std::move(*http), system, node->master,
                                  node->log, std::move(info));
   if (!api)
     return api.error();

@@ -20,7 +20,8 @@ void tool_desk::failed(session_number session, uint64_t request_id,
 
 void tool_desk::handle(session_number session,
                        const session::ToolRequest& request) {
-  if (auto bad = dispatch({context_, session, request}))
+  const operator_call call{context_, session, request};
+  if (auto bad = receipts_.handle(call, [&] { return dispatch(call); }))
     failed(session, request.id(), bad);
 }
 
@@ -66,15 +67,10 @@ void tool_desk::applied(const applied_entry& what,
   if (asked == nullptr)
     return;
   certificates_.applied(*asked);
+  receipts_.applied(*asked);
   if (what.rejected)
     return failed(asked->session, asked->request_id, what.rejected);
-  auto& response = context_.out.to_tool(asked->session, asked->request_id);
-  if (asked->token)
-    *response.mutable_token() = *asked->token;
-  else if (asked->transfers)
-    response.set_transfers(*asked->transfers);
-  else
-    response.mutable_done();
+  asked->fill(context_.out.to_tool(asked->session, asked->request_id));
 }
 
 void tool_desk::explained(session_number session, uint64_t request_id,

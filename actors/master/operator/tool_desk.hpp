@@ -6,6 +6,7 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 #include "actors/master/https/certificate_handler.hpp"
 #include "actors/master/operator/node_report_table.hpp"
+#include "actors/master/operator/receipt_handler.hpp"
 #include "actors/master/rotation/rotation_handler.hpp"
 
 #include <tuple>
@@ -71,6 +72,7 @@ private:
     subjects_;
   doctor::node_report_table node_reports_{context_};
   https::certificate_handler certificates_{context_};
+  receipt_handler receipts_;
 };
 
 /// Has the allocator answer first; see `explained` and `shares_known`.

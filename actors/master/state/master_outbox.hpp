@@ -100,6 +100,18 @@ struct proposed_for_tool {
   std::shared_ptr<const session::TokenInfo> token = {};
   /// The answer, if it is a serialized volume::TransferList.
   std::shared_ptr<const std::string> transfers = {};
+  /// The id of the entry's receipt, if it has one.
+  std::string receipt = {};
+
+  /// Sets what the request is answered with once the entry is applied.
+  void fill(session::ToolResponse& response) const {
+    if (token)
+      *response.mutable_token() = *token;
+    else if (transfers)
+      response.set_transfers(*transfers);
+    else
+      response.mutable_done();
+  }
 };
 
 /// A framework's request about its own state.

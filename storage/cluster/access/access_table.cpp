@@ -47,6 +47,8 @@ prefix_and_name(const access_record& record) {
       return {text{access_keys::policies}, record.policy().role()};
     case access_record::kIdRange:
       return {text{access_keys::id_ranges}, record.id_range().role()};
+    case access_record::kReceipt:
+      return {text{access_keys::receipts}, record.receipt().id()};
     case access_record::kSsoProvider:
       return {text{access_keys::sso_provider}, ""};
     case access_record::kSsoGrant:
@@ -158,6 +160,26 @@ void access_table::trim_audit(const std::string& prefix, bool is_shared,
     owners.erase(loser);
 }
 
+void access_table::trim_receipts(write_batch& changes) {
+  struct share {
+    size_t count = 0;
+    const access_record* oldest = nullptr;
+  };
+
+  if (std::cmp_less(std::ranges::distance(range(access_keys::receipts)),
+                    receipts_limit))
+    return;
+  std::map<std::string_view, share> owners;
+  for (const auto& [key, record] : range(access_keys::receipts))
+    if (auto& own = owners[record.receipt().owner()];
+        ++own.count == 1 || record.at_ns() < own.oldest->at_ns())
+      own.oldest = &record;
+  auto loser = std::ranges::max_element(owners, {}, [](const auto& entry) {
+    return entry.second.count;
+  });
+  erase(*loser->second.oldest, changes);
+}
+
 void access_table::revoke_within(std::string_view role, int64_t now_ns,
                                  write_batch& changes) {
   auto is_within = [role](const auto& holder) {
@@ -191,6 +213,8 @@ void access_table::put(access_record record, int64_t now_ns,
     trim_audit(audit_prefix(record.audit()), shares_audit, changes);
     index_audit(access_key_of(record), record.audit());
   }
+  if (record.has_receipt())
+    trim_receipts(changes);
   auto key = access_key_of(record);
   changes.put(key, stable_bytes(record));
   records_[key] = std::move(record);

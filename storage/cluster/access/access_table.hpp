@@ -22,6 +22,7 @@ inline constexpr std::string_view audit = "access/audit/";
 inline constexpr std::string_view id_ranges = "access/ids/";
 inline constexpr std::string_view key = "access/key";
 inline constexpr std::string_view policies = "access/policy/";
+inline constexpr std::string_view receipts = "access/receipt/";
 inline constexpr std::string_view revoked = "access/revoked/";
 inline constexpr std::string_view rotation = "access/rotation";
 inline constexpr std::string_view secrets = "access/secret/";
@@ -45,6 +46,8 @@ public:
   /// Committed changes, reported changes and refusals, each. They are apart so
   /// that refusals cannot push changes out.
   static constexpr uint64_t audit_limit = 10'000;
+  /// Beyond it, the top-level role with the most loses its oldest.
+  static constexpr size_t receipts_limit = 4'000;
 
   /// Clang 14 cannot compile libstdc++'s std::ranges::subrange.
   struct record_range {
@@ -97,6 +100,7 @@ private:
   void index_audit(const std::string& key, const session::AuditRecord& record);
   void trim_audit(const std::string& prefix, bool is_shared,
                   write_batch& changes);
+  void trim_receipts(write_batch& changes);
 
   record_map records_;
   /// The keys of audit records, by their prefix and then by top-level role.

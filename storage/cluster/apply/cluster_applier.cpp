@@ -54,6 +54,11 @@ status cluster_applier::apply(const cluster::Entry& entry) {
     state_.access_.put(std::move(record), out_.time_ns, changes_,
                        state_.supports(feature::credentials));
   }
+  if (entry.has_receipt()) {
+    session::AccessRecord record;
+    *record.mutable_receipt() = entry.receipt();
+    state_.access_.put(std::move(record), out_.time_ns, changes_);
+  }
   // The token of a managed scheduler lives as long as its task.
   if (out_.ended || std::ranges::any_of(out_.acquired, is_of_scheduler)
       || std::ranges::any_of(out_.released, is_of_scheduler))

@@ -1,0 +1,85 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/master/operator/receipt_handler.hpp"
+
+#include "actors/master/access/cluster_authority.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/security/crypto.hpp"
+#include "storage/cluster/format/record_codec.hpp"
+
+namespace agora {
+
+namespace {
+
+/// Without its response.
+session::Receipt receipt_for(const operator_call& call) {
+  auto who = call.context.principal_of(call.session);
+  auto request = call.request;
+  request.clear_id();
+  session::Receipt receipt;
+  receipt.set_id(encode_hex(
+    sha256_of((who ? who->id() : "") + " " + request.idempotency_key())));
+  receipt.set_owner(share_owner(who.get()));
+  receipt.set_request(sha256_of(stable_bytes(request)));
+  return receipt;
+}
+
+std::string sealing_context(const session::Receipt& receipt) {
+  return "receipt " + receipt.id();
+}
+
+status replay(const operator_call& call, const session::Receipt& stored,
+              const session::Receipt& asked) {
+  if (stored.request() != asked.request())
+    return fail(errc::conflict,
+                "this idempotency key was used for another request");
+  const auto& authority = call.context.settings.authority;
+  auto bytes = authority ? authority->key().unseal(sealing_context(stored),
+                                                   stored.response())
+                         : stored.response();
+  session::ToolResponse response;
+  if (!bytes || !response.ParseFromString(*bytes))
+    return fail(errc::already_exists,
+                "the request was applied, but its answer is not kept");
+  call.answer().MergeFrom(response);
+  return {};
+}
+
+} // namespace
+
+status receipt_handler::handle(const operator_call& call,
+                               const std::function<status()>& dispatch) {
+  if (!call.request.has_idempotency_key() || call.request.dry_run())
+    return dispatch();
+  const auto& state = call.context.state;
+  if (!state.supports(feature::receipts))
+    return not_upgraded(feature::receipts);
+  auto receipt = receipt_for(call);
+  if (const auto* stored
+      = state.access().find(access_keys::receipts, receipt.id()))
+    return replay(call, stored->receipt(), receipt);
+  if (in_flight_.contains(receipt.id()))
+    return fail(errc::conflict,
+                "a request with this idempotency key is in flight; ask again");
+  auto& proposals = call.context.out.proposals;
+  auto first = proposals.size();
+  auto refusal = dispatch();
+  for (auto& [entry, why, bytes] : std::span{proposals}.subspan(first)) {
+    auto* asked = std::get_if<proposed_for_tool>(&why);
+    if (asked == nullptr)
+      continue;
+    session::ToolResponse response;
+    asked->fill(response);
+    // The answer may be a new token.
+    const auto& authority = call.context.settings.authority;
+    auto plain = response.SerializeAsString();
+    receipt.set_response(
+      authority ? authority->key().seal(sealing_context(receipt), plain)
+                : plain);
+    in_flight_.insert(asked->receipt = receipt.id());
+    *entry.mutable_receipt() = receipt;
+  }
+  return refusal;
+}
+
+} // namespace agora
