@@ -4,7 +4,9 @@
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold AGORA_HAS_MOLD)
 if(AGORA_HAS_MOLD AND NOT AGORA_FUZZ)
-  add_link_options(-fuse-ld=mold)
+  # Otherwise mold 1.10 can begin the protected data in an unmapped page, and the
+  # program does not start.
+  add_link_options(-fuse-ld=mold LINKER:-z,separate-loadable-segments)
 endif()
 
 agora_precompiled_header(agora_test_pch test_pch.hpp
