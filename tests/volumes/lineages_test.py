@@ -18,10 +18,17 @@ def back_up(site, text, apps=APPS):
 
 
 class LineagesTest(SiteTest):
+    known_ids = frozenset([None])
+
     def save(self, site):
         """Returns the flags that choose this backup of the cluster."""
-        eventually(lambda: all("data_id" in one
-                               for one in site.read("volumes")["volumes"]))
+        def identities():
+            return {one.get("data_id")
+                    for one in site.read("volumes")["volumes"]}
+
+        # The log has the lost data's identity until the agent's next report.
+        eventually(lambda: self.known_ids.isdisjoint(identities()))
+        self.known_ids |= identities()
         return "--backup", self.back_up(site)
 
     def restore_all(self, site, text):
@@ -47,14 +54,7 @@ class LineagesTest(SiteTest):
         saved = self.save(site)
 
         rehearsal = self.restore_site(site, *saved)
-
-        def is_restored():
-            code, said = rehearsal.run("agora", "volume", "restore", "--all")
-            # defects.md: the new agent may have yet to report its volumes.
-            self.assertTrue(code == 0 or "it may have data" in said, said)
-            return code == 0
-
-        eventually(is_restored)
+        rehearsal.agora("volume", "restore", "--all")
         back_up(rehearsal, "rehearsed")
         rehearsal.stop()
         site.deploy({**DATABASE, "id": "/copy"})

@@ -215,6 +215,19 @@ private:
     return {};
   }
 
+  /// The leader counts data as missing only some seconds after its volume was
+  /// first used, and once the agent has reported what it has.
+  void await_missing_data() {
+    constexpr int tries_limit = 50;
+    for (int tries = 0; tries < tries_limit; ++tries) {
+      auto planned
+        = start_transfer(call_.tool, masters_, wanted_, flags_.to, true);
+      if (!planned || planned->without_data_size() >= wanted_.volumes_size())
+        return;
+      std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    }
+  }
+
   /// Once the run exists, the cluster finishes this without the tool.
   status restore(const volume::Backup& chosen) {
     using cluster::Transfer;
@@ -231,6 +244,8 @@ private:
       wanted_.set_proof_ns(static_cast<int64_t>(
         std::min(seconds, longest_proof_seconds) * std::nano::den));
     }
+    if (flags_.all && !call_.app.dry_run && !wanted_.volumes().empty())
+      await_missing_data();
     auto begun = wanted_.volumes().empty() || is_unplaced_
                    ? Transfer{}
                    : start_transfer(call_.tool, masters_, wanted_, flags_.to,
