@@ -47,7 +47,8 @@ complete -c PROGRAM -f -a '(__PROGRAM_complete)'
 } // namespace
 
 std::string command::state::complete_help(std::string text,
-                                          const state& program) const {
+                                          const state& program,
+                                          bool wants_all) const {
   constexpr size_t name_columns = 14;
   std::set<const state*> listed;
   std::string commands;
@@ -70,6 +71,11 @@ std::string command::state::complete_help(std::string text,
     auto line = take_line(lines);
     auto example = program.name + " " + std::string{line};
     if (line.ends_with(':')) {
+      if (groups == 1 && parent == nullptr && !wants_all)
+        return text.substr(0, text.find('\n', text.find("Usage: ")))
+               + " COMMAND" + commands + "\n\nSee `" + name
+               + " COMMAND --help`, and `" + name
+               + " help --all` for all commands and options.\n";
       heading = line;
       ++groups;
     } else if (parent != nullptr ? (example + " ").starts_with(own)

@@ -320,6 +320,9 @@ command_line::parse(const std::vector<std::string>& words,
   command_line_outcome outcome;
   auto& app = *state_->app;
   auto arguments = without_help_word(words);
+  auto wants_all
+    = arguments.size() == 2 && std::ranges::count(arguments, "--help") == 1
+      && std::erase(arguments, "--all") == 1;
   auto marker = std::find(arguments.begin(), arguments.end(), "--");
   std::vector<std::string> head{arguments.begin(), marker};
   for (auto& word : head)
@@ -335,7 +338,8 @@ command_line::parse(const std::vector<std::string>& words,
     } catch (const CLI::CallForHelp&) {
       state_->collect_chosen(chosen);
       outcome.exit_code = 0;
-      outcome.output = chosen.back()->complete_help(app.help(), *state_);
+      outcome.output
+        = chosen.back()->complete_help(app.help(), *state_, wants_all);
       return outcome;
     } catch (const CLI::CallForVersion& version) {
       outcome.exit_code = 0;
@@ -380,7 +384,7 @@ command_line::parse(const std::vector<std::string>& words,
   chosen_action_ = chosen.back()->action;
   if (!chosen_action_) {
     outcome.exit_code = exit_usage;
-    outcome.error = chosen.back()->complete_help(app.help(), *state_);
+    outcome.error = chosen.back()->complete_help(app.help(), *state_, false);
   }
   return outcome;
 }

@@ -81,7 +81,9 @@ struct command::state {
   void respell(std::string& word) const;
 
   /// Adds commands, examples and what follows -- to CLI11's help `text`.
-  std::string complete_help(std::string text, const state& program) const;
+  /// @param wants_all If not, a program with groups lists only the first.
+  std::string complete_help(std::string text, const state& program,
+                            bool wants_all) const;
 
   /// This command and the chosen ones below it.
   void collect_chosen(std::vector<state*>& into);

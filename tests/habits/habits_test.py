@@ -75,7 +75,10 @@ class WordsTest(ToolTest):
                 self.assertTrue(termios.tcgetattr(ours)[3] & termios.ECHO)
 
     def test_each_command_has_a_group_and_an_example_that_parses(self):
-        self.assertNotIn("Other commands", self.agora("--help"))
+        screen = self.agora("--help").splitlines()
+        self.assertLess(len(screen), 24)
+        self.assertLessEqual(max(map(len, screen)), 80)
+        self.assertNotIn("Other commands", self.agora("help", "--all"))
         examples = set()
         for command in read_command(BIN, ["agora"]).walk():
             own = re.findall(r"^  agora ([^<\n]*)", command.notes, re.M)

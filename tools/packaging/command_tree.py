@@ -66,7 +66,8 @@ def read_option(head: str, text: str) -> Option:
 def read_command(programs: pathlib.Path, words: list[str],
                  emulator: Sequence[str] = ()) -> Command:
     head, *blocks = subprocess.run(
-        [*emulator, str(programs / words[0]), *words[1:], "--help"], text=True,
+        [*emulator, str(programs / words[0]), *(words[1:] or ["--all"]),
+         "--help"], text=True,
         check=True, stdout=subprocess.PIPE).stdout.strip().split("\n\n")
     summary, usage = head.split("\nUsage: ")
     sections = {}
