@@ -35,6 +35,8 @@ result<api_server> start_api(api_options& options,
   limits.any_host = options.is_public;
   limits.guard = options.guard;
   limits.login_prefix = options.extend ? "/agora/sso/" : "";
+  limits.stranger_requests = options.extend ? 1'000 : 0;
+  limits.reword_error = options.reword_error;
   limits.host_names = {options.address.host};
   // Clients take the end of their connection for calls as the loss of the
   // master.

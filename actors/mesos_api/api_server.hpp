@@ -44,6 +44,8 @@ struct api_options {
   /// Of a master: adds the other routes of its port. What it returns is dropped
   /// after the server. May be null.
   std::function<std::shared_ptr<void>(router&, master_handles&)> extend;
+  /// As in http_server_options.
+  std::function<void(std::string_view, http_response&)> reword_error;
   /// Of a secure master.
   leader_link leader;
   /// Publishes a master while it leads; may be null.

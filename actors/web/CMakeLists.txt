@@ -1,11 +1,22 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
+agora_library(actors/web_routes
+  SOURCES api/answer_codec.cpp api/api_document.cpp api/api_routes.cpp
+          api/route_binding.cpp
+  DEPENDS agora::actors_master_decisions agora::runtime_http_client
+          agora::runtime_json)
+target_compile_options(agora_actors_web_routes PRIVATE ${AGORA_COLD_CODE})
+
 agora_library(actors/web ACTORS
-  SOURCES demand_summaries.cpp
+  SOURCES api/backup_route.cpp
+          api/cluster_api.cpp
+          api/node_relay.cpp
+          demand_summaries.cpp
           destinations.cpp
           drill_route.cpp
           forwarder.cpp
           history_route.cpp
+          leader_routes.cpp
           scheduler_access.cpp
           secret_summaries.cpp
           sso_api.cpp
@@ -16,5 +27,5 @@ agora_library(actors/web ACTORS
   DEPENDS agora::actors_mesos_api agora::actors_notify
           agora::actors_scheduler_survey agora::runtime_oidc
           agora::runtime_history_report agora::service_proto
-          agora::volume_proto)
+          agora::volume_proto agora::actors_web_routes)
 target_compile_options(agora_actors_web PRIVATE ${AGORA_COLD_CODE})

@@ -19,8 +19,9 @@ std::string inner_route(const exchange& asked) {
   return path.empty() ? "" : join_words({path.begin() + 1, path.end()}, "/");
 }
 
-bool is_event_stream(const std::string& route) {
-  return route == "v2/events" || route == "agora/job-events";
+bool is_event_stream(const exchange& asked) {
+  auto path = "/" + join_words(asked.target.path, "/");
+  return path.ends_with("/v2/events") || path.ends_with("/agora/job-events");
 }
 
 proxy_destination make_destination(const exchange& asked, std::string origin,
@@ -30,7 +31,7 @@ proxy_destination make_destination(const exchange& asked, std::string origin,
   return {std::move(origin),
           "/" + percent_encode(route)
             + target.substr(std::min(target.find('?'), target.size())),
-          std::move(ticket), is_event_stream(route)};
+          std::move(ticket), is_event_stream(asked)};
 }
 
 std::string scheme_for(const exchange& asked) {
@@ -64,6 +65,33 @@ void read_only_explanation(proxy_destination& to,
     return http_response{200, inert_headers("application/json"),
                          to_json(json_object{{"reasons", std::move(reasons)}})};
   };
+}
+
+/// As the admin tool does: the tenant that is named, or the root with the
+/// default name, or the only root, or the tenant of the caller's role.
+/// @returns the framework's id.
+result<std::string> choose_scheduler(const session::FrameworkList& all,
+                                     const std::string& tenant,
+                                     const std::string& role) {
+  std::map<std::string, std::string> roots;
+  std::string own;
+  for (const auto& one : all.frameworks()) {
+    if (!serves_apps(one) || one.state() == "ended")
+      continue;
+    if (!one.has_lineage())
+      roots[one.info().name()] = one.info().id().value();
+    else if (tenant.empty() ? role_of(one) == role
+                            : one.lineage().path() == tenant)
+      own = one.info().id().value();
+  }
+  if (tenant.empty() && (roots.contains("services") || roots.size() == 1))
+    return roots.size() == 1 ? roots.begin()->second : roots["services"];
+  if (!own.empty())
+    return own;
+  return fail(errc::not_found,
+              tenant.empty() ? "there is no one service framework; name it in "
+                               "/agora/services/FRAMEWORK_ID"
+                             : "there is no tenant " + tenant);
 }
 
 } // namespace
@@ -128,6 +156,27 @@ result<proxy_destination> services_destination(master_reader& reader,
   return fail(errc::not_found, "no service framework has this id");
 }
 
+result<proxy_destination> own_services_destination(master_reader& reader,
+                                                   const exchange& asked) {
+  const auto& path = asked.target.path;
+  auto names_tenant = path.size() > 2 && path[0] == "tenants";
+  auto rest
+    = std::find_if(path.begin() + (names_tenant ? 2 : 0), path.end(),
+                   [&](const std::string& part) {
+                     return !names_tenant || part == "v2" || part == "agora";
+                   });
+  auto tenant = names_tenant ? join_words({path.begin() + 1, rest}, "/") : "";
+  auto all = reader.frameworks();
+  auto chosen
+    = all ? choose_scheduler(*all, tenant, scope_of(asked.who())) : all.error();
+  if (!chosen)
+    return chosen.error();
+  auto named = asked;
+  named.target.path.assign(1, *chosen);
+  named.target.path.insert(named.target.path.end(), rest, path.end());
+  return services_destination(reader, named);
+}
+
 result<proxy_destination> agent_destination(master_reader& reader,
                                             const exchange& asked) {
   auto route = inner_route(asked);
@@ -188,7 +237,7 @@ result<proxy_destination> leader_destination(const master_handles& node,
       return proxy_destination{.origin = scheme_for(asked) + one.http_address(),
                                .target = asked.request.target,
                                .token = given ? given->token : "",
-                               .is_stream = is_event_stream(inner_route(asked)),
+                               .is_stream = is_event_stream(asked),
                                .is_replaced = is_replaced};
   return fail(errc::unreachable, "No leader elected");
 }

@@ -25,6 +25,11 @@ bool serves_apps(const session::FrameworkSummary& framework);
 result<proxy_destination> services_destination(master_reader& reader,
                                                const exchange& asked);
 
+/// The same for the path v2/... or agora/... of the caller's own scheduler, and
+/// for tenants/TENANT/v2/... and tenants/TENANT/agora/...
+result<proxy_destination> own_services_destination(master_reader& reader,
+                                                   const exchange& asked);
+
 /// For the path AGENT/containers or AGENT/files/... Only that agent accepts the
 /// ticket.
 /// @returns errc::not_found, errc::unreachable.

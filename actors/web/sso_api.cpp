@@ -114,7 +114,10 @@ void sso_api::add_routes(router& routes) {
     routes.add(
       path, permission::none, lane::direct,
       [this, &routes, run = run](exchange& asked) {
-        if (!admits(asked.request.peer))
+        if (!rates_.admits(
+              asked.request.peer,
+              field_value(asked.request.headers, "X-Forwarded-For"),
+              std::chrono::steady_clock::now()))
           return access_response(
             fail(errc::limit_reached, "too many logins from this address"));
         return routes.run(lane::login, std::move(asked),
@@ -133,16 +136,6 @@ void sso_api::add_metrics(mesos::metric_values& values) const {
   values["master/logins_succeeded"] = static_cast<double>(succeeded_);
   values["master/logins_refused"] = static_cast<double>(refused_);
   values["master/logins_failed"] = static_cast<double>(failed_);
-}
-
-bool sso_api::admits(const std::string& address) {
-  if (auto now = std::chrono::steady_clock::now(); now >= window_end_) {
-    requests_.clear();
-    window_end_ = now + rate_window;
-  }
-  auto has_room
-    = requests_.size() < addresses_limit || requests_.contains(address);
-  return ++requests_[has_room ? address : ""] <= requests_limit;
 }
 
 result<session::ToolResponse>

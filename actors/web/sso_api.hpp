@@ -5,6 +5,7 @@
 #include "actors/mesos_api/api_server.hpp"
 #include "actors/mesos_api/node/node_metrics.hpp"
 #include "actors/web/master_routes.hpp"
+#include "runtime/http/stranger_limit.hpp"
 #include "runtime/oidc/provider_client.hpp"
 
 #include <atomic>
@@ -26,16 +27,8 @@ public:
   void add_metrics(mesos::metric_values& values) const;
 
 private:
-  /// Of one address within `rate_window`. Further addresses share one count.
-  static constexpr int requests_limit = 200;
-  static constexpr size_t addresses_limit = 10'000;
-  static constexpr std::chrono::seconds rate_window{10};
-
   using step = std::function<result<json_value>(
     oidc::provider_client&, const json_value& body, const exchange&)>;
-
-  /// Only for the server's thread.
-  bool admits(const std::string& address);
 
   result<session::ToolResponse> ask_leader(session::ToolRequest request) const;
 
@@ -50,8 +43,8 @@ private:
   mesos::leader_link leader_;
   std::mutex mutex_;
   std::shared_ptr<oidc::provider_client> provider_;
-  std::map<std::string, int> requests_;
-  std::chrono::steady_clock::time_point window_end_;
+  /// Only for the server's thread.
+  stranger_limit rates_{200};
   std::atomic<uint64_t> succeeded_ = 0;
   std::atomic<uint64_t> refused_ = 0;
   std::atomic<uint64_t> failed_ = 0;

@@ -5,6 +5,7 @@
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
 #include "actors/notify/requests.hpp"
+#include "actors/web/api/cluster_api.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/drill_route.hpp"
 #include "actors/web/history_route.hpp"
@@ -44,12 +45,6 @@ answer serve_ui_file(const std::map<std::string, std::string_view>& files,
                         {"Referrer-Policy", "same-origin"},
                         {"Cache-Control", "no-cache"}},
                        std::string{found->second}};
-}
-
-http_response uncached_json(std::string body) {
-  return {200,
-          {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}},
-          std::move(body)};
 }
 
 answer describe_client(const exchange& asked) {
@@ -136,54 +131,30 @@ answer list_channels(master_reader& reader, const exchange&) {
   return list ? answer{uncached_json(to_json_answer(*list))} : list.error();
 }
 
-/// Adds the routes that only the leader can answer.
-struct leader_routes {
-  using handler = std::function<answer(master_reader&, const exchange&)>;
+leader_routes::handler summary(decltype(&summarize_status) write) {
+  return [write](master_reader& reader, const exchange& asked) -> answer {
+    json_stream out;
+    if (auto bad = write(reader, asked, out.object()))
+      return bad;
+    return uncached_json(out.end().take());
+  };
+}
 
-  router& routes;
-  master_handles node;
-  std::shared_ptr<http_proxy> proxy
-    = std::make_shared<http_proxy>(forwarding_limits);
-
-  void add(const char* path, const char* methods, permission needs, lane where,
-           const handler& handle) const {
-    routes.add(
-      path, needs, where,
-      [handle, own = node, via = proxy](const exchange& asked) -> answer {
-        master_reader reader{own, asked.who()};
-        auto outcome = handle(reader, asked);
-        if (outcome || code_of(outcome.error()) != errc::not_leader)
-          return outcome;
-        auto leader = leader_destination(own, asked);
-        return leader ? forward_to(*via, asked, *leader) : leader.error();
-      },
-      methods);
-  }
-
-  static handler summary(decltype(&summarize_status) write) {
-    return [write](master_reader& reader, const exchange& asked) -> answer {
-      json_stream out;
-      if (auto bad = write(reader, asked, out.object()))
-        return bad;
-      return uncached_json(out.end().take());
-    };
-  }
-
-  handler forwarded(decltype(&agent_destination) find) const {
-    return [find, via = proxy](master_reader& reader,
-                               const exchange& asked) -> answer {
-      auto to = find(reader, asked);
-      if (!to && code_of(to.error()) == errc::unreachable)
-        return not_forwarded(response_for(to.error()));
-      return to ? forward_to(*via, asked, *to) : to.error();
-    };
-  }
-};
+leader_routes::handler forwarded(const leader_routes& leader,
+                                 decltype(&agent_destination) find) {
+  return [find, via = leader.proxy](master_reader& reader,
+                                    const exchange& asked) -> answer {
+    auto to = find(reader, asked);
+    if (!to && code_of(to.error()) == errc::unreachable)
+      return not_forwarded(response_for(to.error()));
+    return to ? forward_to(*via, asked, *to) : to.error();
+  };
+}
 
 } // namespace
 
 void add_web_api(router& routes, master_handles& node,
-                 const mesos::leader_link& link,
+                 const mesos::leader_link& link, const std::string& version,
                  const std::map<std::string, std::string_view>& files) {
   // The page has the login, and no data.
   routes.add("ui", permission::none, lane::direct,
@@ -198,11 +169,14 @@ void add_web_api(router& routes, master_handles& node,
              std::bind_front(relay_exec, node), "POST");
   auto sso = std::make_shared<sso_api>(link);
   sso->add_routes(routes);
-  node.add_metrics = std::bind_front(&sso_api::add_metrics, sso);
   const leader_routes leader{routes, node};
+  node.add_metrics
+    = [sso, of_api = add_cluster_api(leader, version)](auto& all) {
+        sso->add_metrics(all);
+        of_api(all);
+      };
   auto add_read = [&](const char* path, lane where, auto write) {
-    leader.add(path, "GET", permission::view, where,
-               leader_routes::summary(write));
+    leader.add(path, "GET", permission::view, where, summary(write));
   };
   add_read("agora/status", lane::quick, summarize_status);
   add_read("agora/explain", lane::quick, summarize_explanation);
@@ -216,7 +190,7 @@ void add_web_api(router& routes, master_handles& node,
   leader.add("agora/history", "GET", permission::view, lane::bulk,
              serve_history);
   leader.add("agora/credentials", "GET", permission::administer, lane::bulk,
-             leader_routes::summary(summarize_credentials));
+             summary(summarize_credentials));
   leader.add("agora/doctor", "GET", permission::view, lane::bulk,
              diagnose_cluster);
   leader.add("agora/app-doctor", "GET", permission::view, lane::bulk,
@@ -229,13 +203,15 @@ void add_web_api(router& routes, master_handles& node,
              list_channels);
   leader.add("agora/logout", "POST", permission::view, lane::quick, end_login);
   leader.add("agora/maintenance", "POST", permission::administer, lane::quick,
-             leader_routes::summary(change_maintenance));
+             summary(change_maintenance));
   // The destination decides on more than `view`, by the ticket.
   leader.add("agora/services", "GET, POST, PUT, PATCH, DELETE",
              permission::view, lane::quick,
-             leader.forwarded(services_destination));
+             forwarded(leader, services_destination));
+  leader.add("services", "GET, POST, PUT, PATCH, DELETE", permission::view,
+             lane::quick, forwarded(leader, own_services_destination));
   leader.add("agora/agent", "GET, POST", permission::view, lane::quick,
-             leader.forwarded(agent_destination));
+             forwarded(leader, agent_destination));
 }
 
 } // namespace agora::web

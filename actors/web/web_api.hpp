@@ -12,7 +12,7 @@ namespace agora::web {
 /// @param node Gets the metrics of these routes.
 /// @param files The web UI, by file name. The texts must outlive `routes`.
 void add_web_api(router& routes, master_handles& node,
-                 const mesos::leader_link& link,
+                 const mesos::leader_link& link, const std::string& version,
                  const std::map<std::string, std::string_view>& files);
 
 } // namespace agora::web

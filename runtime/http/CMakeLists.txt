@@ -16,7 +16,8 @@ target_include_directories(agora_lazy_curl SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 set_target_properties(agora_lazy_curl PROPERTIES CXX_VISIBILITY_PRESET hidden)
 
 agora_library(runtime/http_server
-  SOURCES connection_authentication.cpp http_connection.cpp http_proxy.cpp
+  SOURCES connection_authentication.cpp connection_tunnel.cpp
+          http_connection.cpp http_proxy.cpp
           http_server.cpp request_authentication.cpp request_guard.cpp
           response_compression.cpp route_pattern.cpp
   DEPENDS agora::runtime_http_client agora::runtime_security

@@ -27,6 +27,12 @@ void http_connection::authenticate() {
 
 void http_connection::on_authenticated(const result<principal_ptr>& who,
                                        const std::string& name) {
+  if ((who ? (*who)->level() == session::Principal::ANONYMOUS
+           : code_of(who.error()) == errc::unauthenticated)
+      && !server_.stranger_rates.admits(shown_.address,
+                                        parser_->get()["X-Forwarded-For"],
+                                        std::chrono::steady_clock::now()))
+    return refuse(429, "Too many requests without a valid token");
   if (who
       && (name.empty() || !is_authenticated(*who) || name == (*who)->name())) {
     principal_ = *who;

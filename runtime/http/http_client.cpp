@@ -65,6 +65,8 @@ public:
       set(CURLOPT_FRESH_CONNECT, 1L);
       set(CURLOPT_FORBID_REUSE, 1L);
     }
+    if (options_.connect != nullptr)
+      use_own_connections();
     set_method();
     set_limits();
   }
@@ -77,8 +79,8 @@ public:
   }
 
   result<http_response> finish(CURLcode code) {
-    if (distrust_)
-      return distrust_;
+    if (refusal_)
+      return refusal_;
     if (too_large_)
       return fail(errc::too_large, "the response is too large");
     if (code == CURLE_ABORTED_BY_CALLBACK)
@@ -101,6 +103,15 @@ private:
 
   void add_header(const std::string& line) {
     headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
+  }
+
+  void use_own_connections() {
+    // With a Unix socket, libcurl resolves no name. It still reuses connections
+    // by the URL's host.
+    set(CURLOPT_UNIX_SOCKET_PATH, "/relayed");
+    set(CURLOPT_OPENSOCKETFUNCTION, connect_socket);
+    set(CURLOPT_OPENSOCKETDATA, this);
+    set(CURLOPT_SOCKOPTFUNCTION, on_connected_socket);
   }
 
   void set_method() {
@@ -180,6 +191,26 @@ private:
     return made;
   }
 
+  static curl_socket_t connect_socket(void* context, curlsocktype,
+                                      curl_sockaddr*) {
+    auto& self = *static_cast<curl_transfer*>(context);
+    const auto& url = self.request_.target;
+    auto start = url.find("//") + 2;
+    auto made = self.options_.connect(
+      url.substr(start, url.find_first_of("/?", start) - start));
+    if (made)
+      return made->release();
+    // Callers take only this code as the proof that nothing was sent.
+    self.refusal_ = code_of(made.error()) == errc::timeout
+                      ? fail(errc::unreachable, text_of(made.error()))
+                      : made.error();
+    return CURL_SOCKET_BAD;
+  }
+
+  static int on_connected_socket(void*, curl_socket_t, curlsocktype) {
+    return CURL_SOCKOPT_ALREADY_CONNECTED;
+  }
+
   /// A program that this one starts must not keep its connections open.
   static int on_socket(void*, curl_socket_t socket, curlsocktype) {
     ::fcntl(socket, F_SETFD, FD_CLOEXEC);
@@ -191,8 +222,8 @@ private:
     if (options_.check_server != nullptr
         && curl_easy_getinfo(handle(), CURLINFO_TLS_SSL_PTR, &tls) == CURLE_OK
         && tls->backend == CURLSSLBACKEND_OPENSSL && tls->internals != nullptr)
-      distrust_ = options_.check_server(static_cast<ssl_st*>(tls->internals));
-    return !distrust_;
+      refusal_ = options_.check_server(static_cast<ssl_st*>(tls->internals));
+    return !refusal_;
   }
 
   /// Runs before the request is sent, also on a reused connection.
@@ -254,7 +285,8 @@ private:
   std::chrono::steady_clock::time_point heard_
     = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point checked_;
-  status distrust_;
+  /// Why this client has ended the exchange itself.
+  status refusal_;
   bool satisfied_ = false;
   bool too_large_ = false;
 };

@@ -245,6 +245,8 @@ void http_connection::respond(http_response response) {
   if (server_.options.guard
       && (response.status == 401 || response.status == 403))
     audit_refusal(response);
+  if (response.status >= 400 && server_.options.reword_error && parser_)
+    server_.options.reword_error(parser_->get().target(), response);
   compress_response(response, accept_encoding_);
   if (!reserve_body(response.body.size()))
     response = server_error(503, "Too many large responses are in flight");
@@ -396,6 +398,8 @@ void http_connection::close() {
   wanted_part_.reset();
   error_code ignored;
   socket_.close(ignored);
+  if (tunnel_)
+    tunnel_->node.close(ignored);
   timer_.cancel();
 }
 

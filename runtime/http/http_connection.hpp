@@ -5,6 +5,7 @@
 #include "runtime/base/fair_share.hpp"
 #include "runtime/http/client_stream.hpp"
 #include "runtime/http/http_server.hpp"
+#include "runtime/http/stranger_limit.hpp"
 #include "runtime/security/access_guard.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -45,6 +46,7 @@ struct server_state {
   fair_share body_bytes = {};
   /// What all connections have queued.
   size_t queued_bytes = 0;
+  stranger_limit stranger_rates{options.stranger_requests};
 };
 
 /// Lets other threads reach the server's for as long as it runs.
@@ -103,6 +105,7 @@ public:
   void respond(http_response response);
   void begin_stream(const http_fields& headers);
   void write_part(shared_text part);
+  void switch_protocols(const std::string& protocol, unique_fd node);
   void reply_dropped();
   void close();
 
@@ -120,6 +123,24 @@ public:
 
 private:
   using completion = std::function<void(error_code, size_t)>;
+
+  /// After a switch of protocols. Each direction reads only when it has written
+  /// all, so a slow reader costs no more memory.
+  struct tunnel {
+    static constexpr size_t buffer_bytes = size_t{64} << 10;
+
+    tcp::socket node;
+    std::string up = std::string(buffer_bytes, '\0');
+    std::string down = std::string(buffer_bytes, '\0');
+    bool has_begun = false;
+    int ended_directions = 0;
+  };
+
+  void read_client(error_code error);
+  void pass_up(error_code error, size_t size);
+  void read_node(error_code error);
+  void pass_down(error_code error, std::string_view bytes);
+  void end_direction(tcp::socket& to);
 
   /// One type for all handlers keeps Beast's instantiations few.
   completion then(void (http_connection::*next)(error_code)) {
@@ -201,6 +222,7 @@ private:
   std::shared_ptr<std::promise<std::string>> wanted_part_;
   std::shared_ptr<void> room_guard_;
   std::shared_ptr<void> close_guard_;
+  std::unique_ptr<tunnel> tunnel_;
 };
 
 } // namespace agora::beast_server

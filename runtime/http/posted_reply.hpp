@@ -100,6 +100,14 @@ public:
     });
   }
 
+  void switch_protocols(const std::string& protocol,
+                        unique_fd socket) override {
+    post([protocol, kept = std::make_shared<unique_fd>(std::move(socket))](
+           http_connection& to) {
+      to.switch_protocols(protocol, std::move(*kept));
+    });
+  }
+
   bool is_open() const override {
     return *open_;
   }

@@ -36,6 +36,10 @@ bool means_all_addresses(std::string_view host) {
 }
 
 std::string to_string(const node_address& address) {
+  // Of relay::parse_masters.
+  if (address.host.starts_with("https://"))
+    return address.host
+           + (address.port == 443 ? "" : ":" + std::to_string(address.port));
   auto numeric_v6 = address.host.find(':') != std::string::npos;
   return (numeric_v6 ? "[" + address.host + "]" : address.host) + ":"
          + std::to_string(address.port);

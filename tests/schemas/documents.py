@@ -28,9 +28,10 @@ def rewritten(value, change):
     return value
 
 
-def closed_openapi():
+@functools.cache
+def closed_openapi(kind="openapi"):
     """The document, but a key that an object does not list is an error."""
-    return rewritten(document("openapi"), lambda schema: (
+    return rewritten(document(kind), lambda schema: (
         {"additionalProperties": False, **schema}
         if schema.get("type") == "object" and "properties" in schema
         else schema))

@@ -125,6 +125,7 @@ agora_library(tools/agora_commands
           agora::actors_frameworks_definition_obstacles
           agora::tools_agora_compose_translation
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
+          agora::actors_web_routes
           agora::tools_agora_volume_users agora::tools_agora_drill
           agora::runtime_backup agora::tools_agora_advice
           agora::tools_agora_client agora::tools_agora_site agora::runtime_pattern

@@ -10,6 +10,7 @@
 #include "actors/master/master_node.hpp"
 #include "actors/replication/replica_options.hpp"
 #include "actors/notifier/notifier.hpp"
+#include "actors/web/api/answer_codec.hpp"
 #include "actors/web/web_api.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
@@ -324,8 +325,9 @@ result<running_node> start(const master_node_settings& settings,
     return all;
   };
   declare_master_latencies();
+  http->reword_error = web::reword_error;
   http->extend = [leader = http->leader, guard](mesos::router& routes, mesos::master_handles& own) {
-    web::add_web_api(routes, own, leader, web_ui_files());
+    web::add_web_api(routes, own, leader, AGORA_VERSION, web_ui_files());
     return std::make_shared<std::jthread>(
       notify::start_notifier(own, guard != nullptr));
   };

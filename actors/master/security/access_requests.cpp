@@ -132,8 +132,15 @@ status create_token(const operator_call& call) {
 status revoke_credential(const operator_call& call) {
   if (auto bad = call.check_secure())
     return bad;
-  const auto& name = call.request.revoke();
+  auto name = call.request.revoke();
   const auto& access = call.context.state.access();
+  // Any name can be revoked, so a mistyped id would pass for a revocation.
+  if (constexpr std::string_view listed = "token:";
+      name.starts_with(listed)
+      && access.find(access_keys::tokens, name.erase(0, listed.size()))
+           == nullptr)
+    return fail(errc::not_found,
+                "there is no token with the id " + quoted_excerpt(name));
   cluster::AccessChanged change;
   change.add_put()->set_revoked(name);
   auto bad = is_token(name, "._-", 64)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/client/log_masters.hpp"
 
+#include "runtime/messaging/relay_client.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 
 #include <algorithm>
@@ -51,7 +52,8 @@ result<std::vector<known_master>> find_masters(const tool_settings& settings) {
     if (auto address = parse_address(one.address()))
       all.push_back({std::move(*address), one.number(), one.learner()});
   for (auto& told : settings.masters)
-    if (std::none_of(all.begin(), all.end(), [&](auto& one) {
+    if (!relay::is_server(told)
+        && std::none_of(all.begin(), all.end(), [&](auto& one) {
           return one.address == told;
         }))
       all.push_back({told, 0, false});

@@ -3,6 +3,8 @@
 #include "tools/agora/client/login_file.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/http/http_client.hpp"
+#include "runtime/messaging/relay_client.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/cluster_key.hpp"
@@ -50,7 +52,7 @@ status write_current_context(const std::string& name) {
 std::optional<saved_login> read_login(const std::string& name) {
   auto text = read_private_file(context_path(name));
   std::string_view rest = text ? *text : std::string_view{};
-  auto masters = parse_addresses(take_line(rest));
+  auto masters = relay::parse_masters(take_line(rest));
   auto token = take_line(rest);
   if (!masters)
     return std::nullopt;
@@ -109,12 +111,55 @@ std::string token_for_tenant(const std::string& tokens,
   return best != all.end() ? *best : "";
 }
 
+result<std::string> fetch_ca(const node_address& server,
+                             const std::string& fingerprint) {
+  http_client_options options;
+  options.connect_timeout = std::chrono::seconds{3};
+  options.body_bytes = size_t{1} << 20;
+  options.verify_certificate = fingerprint.empty();
+  auto url = to_string(server);
+  auto got = http_exchange({"GET", url + "/agora/v1/ca", {}, {}, {}}, options);
+  if (!got && code_of(got.error()) == errc::unauthenticated)
+    return fail(
+      errc::invalid_config,
+      url
+        + " has no certificate that this machine trusts; log in with "
+          "an invitation, or name the cluster's ca.pem with --ca-file");
+  if (!got || got->status != 200)
+    return fail(errc::unreachable,
+                "cannot reach the cluster at " + url + ": "
+                  + (got ? "HTTP status " + std::to_string(got->status)
+                         : text_of(got.error())));
+  if (fingerprint.empty())
+    return got->body;
+  // Only the pinned one is trusted, since anybody may have sent the others.
+  constexpr std::string_view mark = "-----BEGIN";
+  auto all = certificates_in(got->body);
+  for (size_t at = 0; at < all.size(); at = all.find(mark, at + 1)) {
+    auto one = all.substr(at, all.find(mark, at + 1) - at);
+    if (tls_context check; !check.update({one}) && check.trusts(fingerprint))
+      return one;
+  }
+  return fail(errc::unauthenticated,
+              url + " is another cluster, or has rotated its key since");
+}
+
+result<credentials_ptr> given_credentials(const tool_settings& settings,
+                                          const std::string& other_ca) {
+  auto given
+    = read_credentials(settings.ca_file, settings.token_file, other_ca);
+  if ((given && *given) || !relay::is_server(settings.masters.front())
+      || !other_ca.empty() || !settings.ca_file.empty())
+    return given;
+  auto ca = fetch_ca(settings.masters.front());
+  return ca ? read_credentials("", settings.token_file, *ca) : ca.error();
+}
+
 result<credentials_ptr> tool_credentials(const tool_settings& settings) {
   auto login = read_login();
   if (login && (login->ca.empty() || !login->has_any_of(settings.masters)))
     login.reset();
-  auto given = read_credentials(settings.ca_file, settings.token_file,
-                                login ? login->ca : "");
+  auto given = given_credentials(settings, login ? login->ca : "");
   if (!given || !login || !*given || !(*given)->token.empty())
     return given;
   // The login's token goes only to servers of the login's CA.

@@ -57,6 +57,16 @@ status save_new_login(const saved_login& login);
 std::string token_for_tenant(const std::string& tokens,
                              const std::string& tenant);
 
+/// Asks https://NAME for its cluster's CA.
+/// @param fingerprint If set, it takes the place of the server's certificate.
+result<std::string> fetch_ca(const node_address& server,
+                             const std::string& fingerprint = {});
+
+/// From flags or the environment. If those have no CA, it is `other_ca`, or
+/// else that of a server with a public certificate.
+result<credentials_ptr> given_credentials(const tool_settings& settings,
+                                          const std::string& other_ca);
+
 /// From flags or the environment, or else from the login, if it is for one of
 /// the masters that the tool asks.
 result<credentials_ptr> tool_credentials(const tool_settings& settings);

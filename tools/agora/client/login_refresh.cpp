@@ -3,6 +3,7 @@
 #include "tools/agora/client/login_refresh.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/messaging/relay_client.hpp"
 #include "tools/agora/client/login_file.hpp"
 
 #include <algorithm>
@@ -64,7 +65,8 @@ void refresh_login(cluster_client& cluster,
   if (was_called.exchange(true) && !has_changed)
     return;
   auto login = read_login();
-  if (!login || !login->has_any_of(masters) || !uses_token_of(*login))
+  if (!login || !relay::inner_url().empty() || !login->has_any_of(masters)
+      || !uses_token_of(*login))
     return;
   auto reached = parse_address(cluster.answered_by());
   if (!reached || (!has_changed && !is_login_check_due(*login, *reached)))

@@ -7,6 +7,7 @@
 #include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/base64.hpp"
+#include "runtime/messaging/relay_client.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/sso_rules.hpp"
 #include "tools/agora/client/cluster_client.hpp"
@@ -70,6 +71,8 @@ result<sso_client> sso_client::make(const tool_settings& settings,
 }
 
 result<std::string> sso_client::find_url() const {
+  if (auto url = relay::inner_url(); !url.empty())
+    return url;
   session::ToolRequest request;
   request.mutable_get_masters();
   auto got
@@ -92,12 +95,15 @@ result<json_value> sso_client::ask(const char* method, const std::string& route,
   status absent;
   for (size_t tried = 0; tried < masters_.size(); ++tried) {
     auto url = find_url();
+    auto options = with_credentials({}, "");
+    if (options.connect != nullptr)
+      options.connect = relay::connect_to_server;
     auto response = url ? http_exchange({method,
                                          *url + "/agora/sso/" + route,
                                          {{"Content-Type", "application/json"}},
                                          body.empty() ? "" : to_json(body),
                                          {}},
-                                        with_credentials({}, ""))
+                                        options)
                         : url.error();
     if (response) {
       auto got = read_sso_answer(*response);

@@ -3,8 +3,9 @@
 #include "tools/agora/commands/backup_command.hpp"
 
 #include "runtime/base/utf8.hpp"
-#include "runtime/base/wall_clock.hpp"
+#include "runtime/messaging/relay_client.hpp"
 #include "storage/log/backup_file.hpp"
+#include "storage/log/backup_parts.hpp"
 #include "storage/log/record_checksum.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/log_masters.hpp"
@@ -65,7 +66,10 @@ result<node_address> proven_leader(const tool_settings& settings) {
   request.mutable_get_status();
   if (auto answer = cluster.ask(std::move(request)); !answer)
     return std::move(answer.error());
-  return parse_address(cluster.answered_by());
+  auto reached = relay::parse_masters(cluster.answered_by());
+  if (!reached)
+    return std::move(reached.error());
+  return reached->front();
 }
 
 result<node_address> master_with(const tool_settings& settings,
@@ -134,15 +138,6 @@ private:
   uint64_t backup_ = 0;
   uint64_t number_ = 0;
 };
-
-backup_header header_of(const session::BackupPart& first) {
-  backup_header header;
-  header.cluster_id = first.cluster_id();
-  header.last = {first.last().term(), first.last().index()};
-  header.newest = {first.epoch().generation(), first.epoch().term()};
-  header.made_ns = to_nanoseconds(std::chrono::system_clock::now());
-  return header;
-}
 
 /// @returns what the backup is of; `file` is finished.
 result<backup_header> write_backup(backup_source& from, whole_file& file,

@@ -37,8 +37,9 @@ void act(command& cmd, Action action) {
 
 tool_commands::tool_commands() {
   add_guide();
-  line.option("--master", settings.masters,
-              "masters of the cluster, HOST:PORT[,HOST:PORT...]");
+  line.option("--master", named_masters,
+              "the cluster: https://NAME, HOST:5050, or its masters as "
+              "HOST:PORT[,HOST:PORT...]");
   line.choice("-o,--output", settings.output, {"table", "wide", "json"},
               "wide: with all columns and whole ids");
   line.choice("--color", settings.color, {"auto", "always", "never"},
@@ -341,8 +342,7 @@ void tool_commands::add_work_options(command& cmd, work_settings& into) {
 
 void tool_commands::add_work() {
   auto& run = line.subcommand(
-    "run", "Runs a command in the cluster, shows what it writes, and exits as "
-           "it does.");
+    "run", "Runs a command in the cluster, and exits as it does.");
   add_work_options(run, work);
   run.option("--name", work.name, "name of the task");
   run.repeated("--secret", work.secrets, "VARIABLE=SECRET",

@@ -10,6 +10,7 @@
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/commands/job/job_commands.hpp"
 #include "tools/agora/commands/log_commands.hpp"
+#include "tools/agora/commands/masters_flag.hpp"
 #include "tools/agora/commands/sharing/nesting_commands.hpp"
 #include "tools/agora/commands/run_commands.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"
@@ -26,6 +27,8 @@ struct tool_commands {
   command_line line{"agora", "Inspects and changes an Agora cluster, and runs "
                              "work in it."};
   tool_settings settings;
+  /// Goes into `settings` after parsing.
+  masters_flag named_masters{settings.masters};
   task_filter tasks;
   work_settings work;
   batch_settings batch;

@@ -68,11 +68,7 @@ secret list
 secret remove db-password
 status
 doctor
-context use staging
-context list
-context current
-context add lab --master 10.0.0.1:7050
-context remove lab
+login --context staging file://invitation.txt
 Workload commands:
 task web.3f9a1c
 top --once
@@ -93,7 +89,11 @@ compose config
 export --out site/
 import --crontab jobs.cron --out site/
 Access commands:
-login --context staging file://invitation.txt
+context use staging
+context list
+context current
+context add lab --master 10.0.0.1:7050
+context remove lab
 logout --context staging
 whoami
 token create --tenant shop --invite
@@ -251,7 +251,9 @@ void tool_commands::add_guide() {
     if (winsize size{}; settings.output == "table"
                         && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
       terminal_columns = size.ws_col;
+    settings.masters = named_masters.addresses;
     auto bad = choose_context(line, settings);
+    relay::choose(settings.masters);
     for (const auto& part : {settings.tenant, app.services})
       cluster_in_prompts += part.empty() ? "" : ", " + part;
     for (const auto* needs_none :

@@ -22,6 +22,9 @@ document:
     - url: "{scheme}://{address}/tenants/{tenant}"
       description: A tenant, through the root
       variables: {scheme: *scheme, address: *address, tenant: {default: search}}
+    - url: "{scheme}://{address}/services"
+      description: The caller's own scheduler, through any master or the cluster's name
+      variables: {scheme: *scheme, address: {default: "127.0.0.1:5050"}}
   # A cluster without security needs no token.
   security: [{bearer: []}, {basic: []}, {}]
   components:

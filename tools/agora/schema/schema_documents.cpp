@@ -139,7 +139,8 @@ result<json_value> make_document(const std::string& kind,
   if (roots[kind].is_null())
     return fail(errc::invalid_config,
                 quoted_excerpt(kind)
-                  + " has no schema; use any, app, pod, group, job or openapi");
+                  + " has no schema; use any, app, pod, group, job, openapi or "
+                    "cluster-api");
   schema_builder schemas{audience::editor};
   auto root = schemas.expand(roots[kind]);
   return json_value{

@@ -118,14 +118,14 @@ struct access_builder {
   }
 
   void add_tokens(command& line) const {
-    auto& login = add(
-      line, "login", log_in,
-      "Logs in with an invitation. Without one, it saves --master, --ca-file "
-      "and a token, which it reads from standard input unless it is given.");
-    login.argument("INVITATION", with.name,
-                   "from `agorad init` or `agora token create --invite`; "
-                   "file://PATH; or - for standard input",
-                   false);
+    auto& login = add(line, "login", log_in, "Logs in to a cluster.");
+    login.argument(
+      "INVITATION", with.name,
+      "from `agorad init` or `agora token create --invite`; "
+      "file://PATH; or - for standard input. Without one, it saves --master, "
+      "--ca-file and a token, which it reads from standard input unless it is "
+      "given",
+      false);
     login.flag("--sso", with.by_sso, "log in at the identity provider instead");
     add(line, "logout", log_out,
         "Forgets what login has saved, and ends a login by single sign-on.");

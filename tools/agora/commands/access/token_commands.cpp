@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/messaging/relay_client.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/cluster_key.hpp"
 #include "runtime/security/pinned_token.hpp"
@@ -49,7 +50,9 @@ tool_exit log_in_by_invitation(const access_call& call) {
   if (!given)
     return report(given.error());
   const auto& hosts = given->claims.hosts();
-  auto masters = parse_addresses(join_words({hosts.begin(), hosts.end()}, ","));
+  auto masters = relay::parse_masters(
+    given->claims.has_url() ? given->claims.url()
+                            : join_words({hosts.begin(), hosts.end()}, ","));
   if (given->claims.level() != session::Principal::INVITED || !masters)
     return report(fail(errc::invalid_config,
                        "login: this token is for `agorad join`; use the line "
@@ -61,6 +64,16 @@ tool_exit log_in_by_invitation(const access_call& call) {
   auto saved = read_login();
   if (call.tool.masters != (saved ? saved->masters : tool_settings{}.masters))
     masters = call.tool.masters;
+  relay::choose(*masters);
+  // A balancer's certificate comes without the CA that the invitation pins.
+  if (relay::is_server(masters->front())) {
+    auto ca = fetch_ca(masters->front(), given->claims.ca_fingerprint());
+    auto own
+      = ca ? make_credentials(*ca, given->credentials->token) : ca.error();
+    if (!own)
+      return report(explain_refusal(*given, own.error()));
+    given->credentials = *own;
+  }
   set_process_credentials(given->credentials);
   session::ToolRequest request;
   request.mutable_accept_invitation();
@@ -90,8 +103,13 @@ tool_exit show_principal(access_call& call) {
 tool_exit log_in(access_call& call) {
   if (!call.with.name.empty())
     return log_in_by_invitation(call);
-  auto given = read_credentials(call.tool.ca_file, call.tool.token_file,
-                                read_login().value_or(saved_login{}).ca);
+  // Another cluster's CA would keep that of a URL from being fetched.
+  auto saved = read_login().value_or(saved_login{});
+  auto given
+    = given_credentials(call.tool, relay::is_server(call.tool.masters.front())
+                                       && !saved.has_any_of(call.tool.masters)
+                                     ? ""
+                                     : saved.ca);
   if (!given || !*given)
     return report(given
                     ? fail(errc::invalid_config,

@@ -242,7 +242,7 @@ result<std::string> running_container(const tool_settings& settings,
 void add_container_commands(command& line, const tool_settings& settings,
                             container_settings& with) {
   auto& exec = line.subcommand(
-    "exec", "Runs a command inside a running task, and exits as it does.");
+    "exec", "Runs a command in a running task, and exits as it does.");
   exec.flags_only();
   exec.flag("-i,--interactive", with.interactive, "pass standard input on");
   exec.flag("-t,--tty", with.terminal, "give it a terminal");

@@ -1,0 +1,13 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/web/master_routes.hpp"
+
+namespace agora::web {
+
+/// Streams this master's state as the file of `agora backup`, at the client's
+/// pace. A failure breaks the stream, so no part passes for the whole.
+answer send_backup(master_reader& reader, const exchange& asked);
+
+} // namespace agora::web

@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/web/leader_routes.hpp"
+
+namespace agora::web {
+
+/// Adds the routes below /agora/v1.
+/// @param version Agora's.
+/// @returns what adds their metrics.
+std::function<void(std::map<std::string, double>&)>
+add_cluster_api(const leader_routes& leader, const std::string& version);
+
+/// The header's value, for ToolRequest.idempotency_key; empty without one.
+/// @returns errc::invalid_argument.
+result<std::string> idempotency_key_of(const exchange& asked);
+
+} // namespace agora::web

@@ -1,0 +1,33 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/web/leader_routes.hpp"
+
+#include "actors/web/api/answer_codec.hpp"
+#include "actors/web/destinations.hpp"
+
+namespace agora::web {
+
+http_response uncached_json(std::string body) {
+  return {200,
+          {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}},
+          std::move(body)};
+}
+
+mesos::route_handler leader_routes::at_leader(const handler& handle) const {
+  return [handle, own = node, via = proxy](const exchange& asked) -> answer {
+    master_reader reader{own, asked.who()};
+    auto outcome = handle(reader, asked);
+    auto is_unapplied
+      = !outcome && code_of(outcome.error()) == errc::not_leader;
+    if (is_unapplied) {
+      auto leader = leader_destination(own, asked);
+      outcome = leader ? forward_to(*via, asked, *leader) : leader.error();
+    }
+    if (outcome || !asked.request.target.starts_with(api_prefix))
+      return outcome;
+    auto refusal = coded_error(outcome.error());
+    return is_unapplied ? not_forwarded(refusal) : refusal;
+  };
+}
+
+} // namespace agora::web

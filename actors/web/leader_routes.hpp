@@ -1,0 +1,31 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "actors/web/forwarder.hpp"
+#include "actors/web/master_routes.hpp"
+
+namespace agora::web {
+
+http_response uncached_json(std::string body);
+
+/// Adds the routes that only the leader can answer. A standby forwards them,
+/// because its client may have no way to the leader.
+struct leader_routes {
+  using handler = std::function<answer(master_reader&, const exchange&)>;
+
+  router& routes;
+  master_handles node;
+  std::shared_ptr<http_proxy> proxy
+    = std::make_shared<http_proxy>(forwarding_limits);
+
+  void add(const char* path, const char* methods, permission needs, lane where,
+           const handler& handle) const {
+    routes.add(path, needs, where, at_leader(handle), methods);
+  }
+
+  /// It blocks, so it is for a worker.
+  mesos::route_handler at_leader(const handler& handle) const;
+};
+
+} // namespace agora::web
