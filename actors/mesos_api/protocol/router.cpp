@@ -15,9 +15,12 @@ bool is_identifier(const std::string& text) {
          && text.front() != '.';
 }
 
-/// A page of another site could read JSONP, which has no Origin header.
+/// A page of another site could read JSONP, which has no Origin header, and
+/// gets the password that the browser remembers. An app on a neighbouring
+/// domain counts as the same site, and is no more trusted.
 bool is_cross_site(const http_request& request) {
-  return field_value(request.headers, "Sec-Fetch-Site") == "cross-site"
+  auto site = field_value(request.headers, "Sec-Fetch-Site");
+  return (site == "cross-site" || site == "same-site")
          && field_value(request.headers, "Sec-Fetch-Mode") != "navigate";
 }
 
