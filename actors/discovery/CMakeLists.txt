@@ -32,7 +32,7 @@ agora_library(actors/discovery_decisions ACTORS
           verification/catalog_verifier.cpp verification/claim_dates.cpp
           verification/instance_filter.cpp verification/placement_table.cpp
           routing/server_weights.cpp traffic_meter.cpp discovery_reports.cpp
-          sleeper_table.cpp routing/app_keys.cpp
+          sleeper_table.cpp routing/app_keys.cpp routing/instance_notes.cpp
   DEPENDS agora::actors_frameworks_service_names agora::proto
           agora::runtime_http_client agora::runtime_json
           agora::runtime_messaging agora::runtime_security)
@@ -47,7 +47,7 @@ agora_library(actors/discovery_outputs ACTORS
           dns/host_follower.cpp haproxy/server_stats.cpp certificate_follower.cpp
           haproxy/request_holder.cpp haproxy/http_rules.cpp access_log.cpp
           udp/udp_forwarder.cpp udp/udp_relay.cpp user_follower.cpp
-          port_listing.cpp dns/answer_table.cpp
+          port_listing.cpp dns/answer_table.cpp haproxy/name_backend.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
           agora::actors_security_https agora::runtime_node
           agora::runtime_security agora::runtime_validation agora::storage_store)

@@ -12,6 +12,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
+#include <fstream>
 
 namespace agora::discovery {
 
@@ -82,7 +83,11 @@ certificate_follower::certificate_follower(
   std::shared_ptr<const https::link_slot> masters)
   : leader_(std::move(masters)),
     certificates_(directory / "certificates"),
-    challenges_file_(directory / "challenges") {
+    challenges_file_(directory / "challenges"),
+    name_file_(directory / "name") {
+  if (std::ifstream stored{name_file_};
+      !stored || !name_.ParseFromIstream(&stored))
+    name_.Clear();
   if (auto text = read_private_file(challenges_file_))
     challenges_ = *text;
   std::error_code error;
@@ -113,13 +118,17 @@ void certificate_follower::want(const pool_changes& pools,
     for (const auto& name : entry.second)
       covered.insert(ascii_lower(name));
   auto before = std::exchange(wanted_, {});
+  covered_.clear();
   for (const auto& [name, one] : pools)
     for (const auto& entry : one->backends)
       for (const auto& match : entry.second.routing.matches)
-        if (auto host = certificate_host(match);
-            !host.empty() && !is_covered_by(covered, host))
+        if (auto host = certificate_host(match); is_covered_by(covered, host))
+          covered_.insert(host);
+        else if (!host.empty() && host != name_.host())
           wanted_[host][name] = one->tenant;
-  if (wanted_ != before)
+  wanted_name_ = is_covered_by(covered, name_.host()) ? "" : name_.host();
+  if (std::exchange(served_name_, name_.host()) != name_.host()
+      || wanted_ != before)
     leader_.hurry();
 }
 
@@ -131,25 +140,35 @@ https::Request certificate_follower::make_request(bool is_loaded) const {
     return request;
   if (is_loaded)
     sync.set_challenges_digest(sha256_of(challenges_));
+  if (is_loaded && !served_name_.empty())
+    sync.set_served_name(served_name_);
+  auto add_wish = [&](const std::string& host) -> https::Sync::Host& {
+    auto& wish = *sync.add_hosts();
+    wish.set_host(host);
+    if (auto file = held_.find(host); file != held_.end())
+      wish.set_digest(file->second.digest);
+    return wish;
+  };
+  if (!wanted_name_.empty())
+    add_wish(wanted_name_).set_is_name(true);
+  constexpr size_t overhead = 48;
   size_t bytes = 0;
   std::map<std::string, size_t> tenant_bytes;
   for (const auto& [host, pools] : wanted_) {
     std::set<std::string> tenants;
     for (const auto& [name, tenant] : pools) {
-      constexpr size_t overhead = 48;
       auto size = host.size() + tenant.size() + overhead;
       if (!tenants.insert(tenant).second
           || (tenant_bytes[top_tenant(tenant)] += size)
                > tenant_sync_bytes_limit
           || (bytes += size) > sync_bytes_limit)
         continue;
-      auto& wish = *sync.add_hosts();
-      wish.set_host(host);
-      wish.set_tenant(tenant);
-      if (auto file = held_.find(host); file != held_.end())
-        wish.set_digest(file->second.digest);
+      add_wish(host).set_tenant(tenant);
     }
   }
+  for (const auto& host : covered_)
+    if ((bytes += host.size() + overhead) <= sync_bytes_limit)
+      sync.add_covered_hosts(host);
   return request;
 }
 
@@ -159,9 +178,12 @@ bool certificate_follower::poll(bool is_loaded) {
   });
   if (!response)
     return false;
-  auto before = version() + challenges_;
+  auto state = [this] {
+    return version() + challenges_ + name_.SerializeAsString();
+  };
+  auto before = state();
   take(*response);
-  auto has_changed = before != version() + challenges_;
+  auto has_changed = before != state();
   if (has_changed)
     leader_.hurry();
   return has_changed;
@@ -176,8 +198,25 @@ status certificate_follower::store(const https::Certificate& one) {
   return bad;
 }
 
+void certificate_follower::take_name(https::Name name) {
+  // A master that is away keeps its address, so that it serves when it is back,
+  // even if no master leads then.
+  if (name.has_host() && name.masters().empty())
+    *name.mutable_masters() = name_.masters();
+  for (auto& one : *name.mutable_masters())
+    for (const auto& known : name_.masters())
+      if (known.number() == one.number() && !one.has_http_address())
+        one = known;
+  auto bytes = name.SerializeAsString();
+  if (std::exchange(name_, std::move(name)).SerializeAsString() == bytes)
+    return;
+  if (auto bad = write_private_file(name_file_, bytes))
+    logfmt::warn("cluster name not stored reason={}", text_of(bad));
+}
+
 void certificate_follower::take(const https::Response& response) {
   is_enabled_ = response.enabled();
+  take_name(response.name());
   // Without the file, a restart only costs a reload.
   if (std::exchange(challenges_, response.challenges())
       != response.challenges())
@@ -196,12 +235,15 @@ void certificate_follower::take(const https::Response& response) {
   }
   // A wildcard serves the hosts below it until they have their own.
   std::set<std::string> needed;
-  for (const auto& entry : wanted_) {
-    const auto& host = *needed.insert(entry.first).first;
+  auto need = [&](const std::string& host) {
+    needed.insert(host);
     if (auto dot = host.find('.');
         dot != std::string::npos && !held_.contains(host))
       needed.insert("*" + host.substr(dot));
-  }
+  };
+  need(wanted_name_);
+  for (const auto& entry : wanted_)
+    need(entry.first);
   // A certificate that the leader lacks, as after a restore, keeps serving.
   std::erase_if(held_, [&](const auto& entry) {
     if (needed.contains(entry.first) && !refused.contains(entry.first))
@@ -233,6 +275,7 @@ void certificate_follower::report(pool_findings& findings,
         findings[entry.first].push_back(
           {catalog::Finding::NOTE,
            fmt::format("the certificate of {} is {}", host, problem)});
+  to.cluster_name = name_.host();
   to.certificate_problems = problems_.size();
   for (const auto& [host, file] : held_)
     to.certificate_expiry

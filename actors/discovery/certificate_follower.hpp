@@ -10,19 +10,21 @@
 namespace agora::discovery {
 
 /// One proxy's part of automatic HTTPS. It tells the leader which hosts the
-/// proxy routes, and keeps their certificates and the challenges in files, so
-/// that a restart needs no master. It runs on its output's thread.
+/// proxy routes, and keeps their certificates, the challenges and the cluster's
+/// name in files, so that a restart needs no master. It runs on its output's
+/// thread.
 class certificate_follower {
 public:
   /// Reads what an earlier process has left in `directory`.
   certificate_follower(const std::filesystem::path& directory,
                        std::shared_ptr<const https::link_slot> masters);
 
-  /// Asks for the hosts of `pools` that none of the operator's `files` covers.
+  /// Asks for the cluster's name and the hosts of `pools`, unless one of the
+  /// operator's `files` covers them.
   void want(const pool_changes& pools, const certificate_names& files);
 
   /// @param is_loaded The proxy runs with all that earlier calls have brought.
-  /// @returns whether the certificates or the challenges have changed.
+  /// @returns whether the certificates, challenges or name have changed.
   bool poll(bool is_loaded);
 
   steady_time next_poll() const {
@@ -39,6 +41,11 @@ public:
 
   /// The account's thumbprint, then the hosts whose challenges to answer.
   std::vector<std::string> challenges() const;
+
+  /// Its host is empty if the cluster has none.
+  const https::Name& name() const {
+    return name_;
+  }
 
   /// Whether the leader has said that it orders no certificates.
   bool is_off() const {
@@ -59,12 +66,20 @@ private:
 
   https::Request make_request(bool is_loaded) const;
   void take(const https::Response& response);
+  void take_name(https::Name name);
   status store(const https::Certificate& one);
   std::filesystem::path file_of(const std::string& host) const;
 
   https::leader_poll leader_;
   std::filesystem::path certificates_;
   std::filesystem::path challenges_file_;
+  std::filesystem::path name_file_;
+  https::Name name_;
+  /// As of the last want(): the name, and the same unless a file covers it.
+  std::string served_name_;
+  std::string wanted_name_;
+  /// The hosts of apps that a file covers.
+  std::set<std::string> covered_;
   /// By host: the pools that route it, each with its tenant.
   std::map<std::string, std::map<std::string, std::string>> wanted_;
   std::map<std::string, held_file> held_;

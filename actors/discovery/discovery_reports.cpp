@@ -84,6 +84,10 @@ void discovery_machine::take_report(size_t output, output_report report,
     routes_.set_certificates(*files);
     distribute(now);
   }
+  if (report.cluster_name && report.cluster_name != state.last.cluster_name) {
+    routes_.set_cluster_name(*report.cluster_name);
+    distribute(now);
+  }
   if (auto reading = std::exchange(report.traffic, std::nullopt))
     for (auto& one : sources_)
       if (one.is_live)

@@ -94,6 +94,8 @@ struct output_report {
   uint16_t https_port = 0;
   /// One finding for each host with a certificate; unset if they are as before.
   std::optional<pool_findings> secured_hosts = {};
+  /// Empty for none. Unset if it does not follow the masters.
+  std::optional<std::string> cluster_name = {};
   /// The balancer_keys that it honours.
   std::vector<std::string> keys = {};
   /// Whether no client can choose the address that apps see. Unset if only this

@@ -93,6 +93,13 @@ void examine_https(const survey& from, Diagnosis& out) {
     add_finding(out, Finding::WARNING, "https", "balancers", list.problem(),
                 "Run `agorad discovery` with --master, --haproxy and "
                 "--https-listen, or `agora certificate disable`.");
+  if (const auto& name = list.name(); name.has_problem())
+    add_finding(
+      out, Finding::WARNING, "https", "name " + name.host(), name.problem(),
+      list.enabled()
+        ? "Upgrade the balancers; they need --master, --haproxy and "
+          "--https-listen. Or run `agora name clear`."
+        : "Run `agora certificate configure`, or `agora name clear`.");
   for (const auto& one : list.certificates()) {
     if (!one.has_problem())
       continue;

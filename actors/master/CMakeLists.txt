@@ -8,7 +8,7 @@ agora_library(actors/master_decisions
           access/confinement_planner.cpp access/credential_listing.cpp
           access/credential_table.cpp access/framework_names.cpp
           access/host_rules.cpp access/key_ring.cpp access/launch_access.cpp
-          access/user_lists.cpp
+          access/user_lists.cpp access/cluster_name.cpp
           access/login_planner.cpp
           agents/agent_admission.cpp agents/agent_desk.cpp
           agents/agent_listing.cpp agents/agent_loss.cpp
@@ -79,6 +79,7 @@ agora_library(actors/master_decisions
           transfers/transfer_handler.cpp transfers/transfer_requests.cpp
           transfers/volume_fence.cpp
           https/certificate_handler.cpp access/certificate_rules.cpp
+          https/name_rules.cpp
           https/order_planner.cpp notify/channel_requests.cpp
   DEPENDS agora::actors_allocator agora::proto agora::runtime_placement
           agora::actors_doctor agora::https_proto agora::runtime_network

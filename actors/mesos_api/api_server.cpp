@@ -5,6 +5,7 @@
 #include "actors/mesos_api/agent/agent_api.hpp"
 #include "actors/mesos_api/master/leader_announcer.hpp"
 #include "actors/mesos_api/master/master_api.hpp"
+#include "runtime/security/access_guard.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
 #include <arpa/inet.h>
@@ -32,7 +33,10 @@ result<api_server> start_api(api_options& options,
   // A reconciliation of 100,000 tasks comes at once.
   limits.stream_bytes = size_t{64} << 20;
   limits.streamed_type = recordio_type;
-  limits.any_host = options.is_public;
+  // Balancers pass the cluster's name on. TLS defeats DNS rebinding by itself.
+  limits.any_host
+    = options.is_public
+      || (options.guard && !options.guard->options().allows_plaintext);
   limits.guard = options.guard;
   limits.login_prefix = options.extend ? "/agora/sso/" : "";
   limits.stranger_requests = options.extend ? 1'000 : 0;

@@ -275,7 +275,8 @@ class ServerCertificatesTest(CredentialsCase):
         with self.assertRaisesRegex(ssl.SSLError, "Hostname mismatch"):
             context.wrap_socket(dial(self.agent), server_hostname="a.test")
         [master] = eventually(lambda: self.listed(level="MASTER"))
-        self.assertEqual(master["hosts"], ["127.0.0.1", "localhost", "m.test"])
+        self.assertEqual(master["hosts"], [
+            "127.0.0.1", "localhost", "m.test", "master.agora.invalid"])
 
     def test_clients_refuse_a_revoked_agent(self):
         self.cluster.add_agent("stolen")

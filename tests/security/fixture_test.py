@@ -154,6 +154,23 @@ class FixtureTest(unittest.TestCase):
         self.assertEqual(ordered["state"], "valid")
         self.assertEqual(private["issuer"], "cluster")
 
+    def test_the_name_of_the_cluster(self):
+        cluster = self.unpack(FIXTURES / "name-24.tar.xz")
+        plain, tls = cluster.reserve(), cluster.reserve()
+        cluster.start(
+            "balancer", "discovery", "--haproxy", f"--http-listen={plain}",
+            f"--https-listen={tls}", f"--master={cluster.reserve()}",
+            f"--services=https://{cluster.reserve()}",
+            f"--work-dir={cluster.directory}/balancer")
+        self.addCleanup(cluster.stop, "balancer")
+        answer = eventually(
+            lambda: request(plain, "/", None, {"Host": "agora.example"}))
+        self.assertEqual(answer.headers["Location"],
+                         f"https://agora.example:{tls.split(':')[1]}/")
+        cluster.start("master1")
+        cluster.leader()
+        self.assertIn("https://agora.example", cluster.agora("status"))
+
     def expect_whole(self, cluster):
         cluster.start("master1", more=["--restore-wait", "0s"])
         master = cluster.http[cluster.leader()]

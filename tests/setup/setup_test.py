@@ -73,7 +73,8 @@ class Machine:
             line = self.process.stdout.readline()
             assert line, output
             output += line
-        return re.findall(r"agoras_\w+", output)
+        self.output = output
+        return re.findall(r"(?<= )agoras_\w+", output)
 
     def stop(self, how=subprocess.Popen.terminate):
         how(self.process)
@@ -97,7 +98,8 @@ class Refusals(unittest.TestCase):
         cleanup = cls.enterClassContext(contextlib.ExitStack())
         cls.network = Network(cleanup)
         cls.first = Machine(cleanup, cls.network, 1)
-        cls.server, cls.worker, cls.invitation = cls.first.start("init")
+        cls.server, cls.worker, cls.invitation = cls.first.start(
+            "init", "--name=Agora.Example")
 
     def setUp(self):
         self.new = Machine(self.enterContext(contextlib.ExitStack()),
@@ -190,7 +192,12 @@ class Refusals(unittest.TestCase):
         self.refused("cannot hold", "init", "--agent-setting=domain=a\nb=c")
         self.refused("only an agent", "join", self.worker,
                      "--master-setting=log-level=debug")
-        self.refused("give --address 10.0.0.2", "init", "--address=10.0.0.9")
+        self.refused("give --address 10.0.0.2; .*NAT.*--name", "init",
+                     "--address=10.0.0.9")
+        self.refused("--name: .*without a scheme", "init",
+                     "--name=https://agora.example")
+        self.refused("--name needs HAProxy", "init", "--name=agora.example",
+                     "--discovery-setting=haproxy=false")
         self.refused("acme-email", "init", "--acme-email=ops",
                      "--acme-directory=https://127.0.0.1:1/dir")
 
@@ -232,6 +239,25 @@ class Refusals(unittest.TestCase):
         who = self.new.read("whoami")
         self.assertEqual((who["name"], who["level"]), ("ann", "VIEWER"))
         self.assertIn("expires_ns", who)
+
+    def test_the_printed_link_leads_to_the_ui_and_has_its_own_invitation(self):
+        page, invitation = re.search(r"(?m)^  (\S+)#invitation=(\S+)$",
+                                     self.first.output).groups()
+        self.assertEqual(page, "https://agora.example/ui/")
+
+        def fetch(url, way):
+            return self.new.run(
+                "curl", "-sSf", "--noproxy", "*", "--connect-to", way,
+                "--cacert", self.first.root / "etc/agora/ca.pem", url)
+
+        eventually(lambda: fetch(page, "::10.0.0.1:")[0] == 0)
+        # As through `ssh -L`.
+        for host in "localhost", "127.0.0.1":
+            self.assertEqual(fetch(f"https://{host}:5050/ui/", "::10.0.0.1:"),
+                             fetch(page, "::10.0.0.1:"))
+        self.assertNotEqual(invitation, self.invitation)
+        self.new.agora("login", "--master=10.0.0.1:7050", invitation)
+        self.assertEqual(self.new.read("whoami")["level"], "ADMIN")
 
     def test_the_last_server_stays(self):
         self.assertIn("last server",

@@ -4,6 +4,7 @@
 
 #include "actors/discovery/haproxy/hold_script.hpp"
 #include "actors/discovery/haproxy/http_rules.hpp"
+#include "actors/discovery/haproxy/name_backend.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/server_planner.hpp"
 #include "actors/discovery/haproxy/server_stats.hpp"
@@ -209,6 +210,13 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
     write_challenge_rule(
       out, words.front(),
       add_file(join_words({words.begin() + 1, words.end()}, "\n") + "\n"));
+  // It precedes the patterns of apps, and their rules do not apply to it.
+  const auto& cluster = layout.automatic.name;
+  if (!cluster.host.empty())
+    out.line("  option clitcpka\n"
+             "  acl for_masters var(txn.host) -m str {}\n"
+             "  http-request allow if for_masters",
+             cluster.host);
   out.line("  http-request set-var(txn.backend) var(txn.host),map({})",
            add_file(hosts + dotted_hosts));
   if (!layout.zones.empty()) {
@@ -219,8 +227,12 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
              add_file(zone_lines(layout.zones, match_kind::suffix)));
   }
   write_path_guards(out, backends);
+  if (!cluster.host.empty())
+    out.line("  use_backend {} if for_masters", name_backend);
   for (const auto& entry : rules)
     out.line("  use_backend {}", entry.second);
+  if (!cluster.host.empty())
+    write_name_backend(out, layout, add_file(cluster.ca));
 }
 
 void write_backend(config_writer& out, const haproxy_layout& layout,

@@ -14,12 +14,26 @@ namespace agora::discovery {
 /// header. An old worker serves no new request after that.
 inline constexpr std::chrono::seconds haproxy_idle_timeout{10};
 
+/// The cluster's name, and the masters' HTTP ports behind it.
+struct name_route {
+  /// Empty for none.
+  std::string host;
+  /// HOST:PORT by number.
+  std::map<uint32_t, std::string> masters;
+  /// The number of the master on this machine.
+  std::optional<uint32_t> preferred;
+  /// PEM.
+  std::string ca;
+  bool hsts = false;
+};
+
 /// What a certificate_follower has brought.
 struct automatic_https {
   /// An absolute path without quotes; empty without a follower.
   std::string directory;
   std::string version;
   std::vector<std::string> challenges;
+  name_route name = {};
 };
 
 struct haproxy_layout {

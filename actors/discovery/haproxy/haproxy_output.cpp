@@ -5,6 +5,7 @@
 #include "actors/discovery/access_log.hpp"
 #include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/haproxy/config_file.hpp"
+#include "actors/discovery/haproxy/name_backend.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
 #include "actors/discovery/udp/udp_relay.hpp"
@@ -219,7 +220,8 @@ private:
     const auto& follower = options_.follower;
     if (follower)
       file_.set_automatic({follower->certificates(), follower->version(),
-                           follower->challenges()});
+                           follower->challenges(),
+                           read_name_route(follower->name())});
     if (options_.users)
       file_.set_users(options_.users->lists());
     file_.set_logs_requests(options_.requests && options_.requests->is_fed());

@@ -200,6 +200,16 @@ void write_user_lists(config_writer& out, const haproxy_layout& layout) {
   }
 }
 
+void write_name_rules(config_writer& out, haproxy_layout layout) {
+  // Masters must be able to trust the client's address.
+  layout.is_strict = true;
+  if (!layout.trusted_proxies.empty())
+    out.line("  acl trusted src {}", join_words(layout.trusted_proxies));
+  write_forwarding_headers(out, layout);
+  write_redirect(out, layout, true, layout.automatic.name.host,
+                 fmt::format("!{}", came_by_https));
+}
+
 void write_http_rules(config_writer& out, const haproxy_layout& layout,
                       const backend_settings& settings) {
   if (!settings.allowed_networks.empty())

@@ -21,6 +21,9 @@ void write_frontend_rules(config_writer& out, const haproxy_layout& layout);
 void write_http_rules(config_writer& out, const haproxy_layout& layout,
                       const backend_settings& settings);
 
+/// For the backend of the cluster's name: headers, and the redirect to HTTPS.
+void write_name_rules(config_writer& out, haproxy_layout layout);
+
 /// The sections that write_http_rules names.
 void write_user_lists(config_writer& out, const haproxy_layout& layout);
 

@@ -94,6 +94,8 @@ public:
     report.cannot_measure = !counts_traffic_;
     report.cannot_hold = !holds_;
     report.keys = {balancer_keys::prefix};
+    if (follower_)
+      report.cluster_name = follower_->name().host();
     if (holds_ && !sleepers_.backends().empty())
       if (auto used = ask("used\n"))
         sleepers_.report(split_words(*used, "\n"), report);

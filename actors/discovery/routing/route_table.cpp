@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/routing/route_table.hpp"
 
+#include "actors/discovery/routing/instance_notes.hpp"
 #include "actors/discovery/routing/server_weights.hpp"
 #include "actors/discovery/sleeper_table.hpp"
 #include "runtime/base/text_file.hpp"
@@ -25,31 +26,16 @@ std::string pool_name_of(const catalog::Service& service,
          + (deployment_group.empty() ? name : "_" + deployment_group);
 }
 
-/// What keeps instances from being routed, with the first host of each cause.
-std::vector<std::string> instance_notes(const catalog::Service& service) {
-  const auto& all = service.instances();
-  std::vector<std::string> notes;
-  auto is_unresolved = [](const catalog::Instance& one) {
-    return agent_address_of(one).empty();
-  };
-  if (auto one = std::ranges::find_if(all, &catalog::Instance::is_displaced);
-      one != all.end())
-    notes.push_back("an instance on " + quoted_excerpt(one->host())
-                    + " is not routed, because another task has its address "
-                    + one->address());
-  if (auto one = std::ranges::find_if(all, is_unresolved); one != all.end())
-    notes.push_back("it cannot resolve the agent's name "
-                    + quoted_excerpt(one->host()));
-  if (auto one = std::ranges::find_if(all, &catalog::Instance::is_silent);
-      one != all.end())
-    notes.push_back("an instance on " + quoted_excerpt(one->host())
-                    + " does not answer");
-  if (auto one = std::ranges::find_if(all, &catalog::Instance::is_unlisted);
-      one != all.end())
-    notes.push_back(
-      "an instance on " + quoted_excerpt(one->host())
-      + " is unknown since the restore, and is routed while it answers");
-  return notes;
+/// @returns whether the route had a match for exactly this host.
+bool drop_host(route& from, const std::string& host) {
+  return std::erase_if(
+           from.matches,
+           [&](const request_match& match) {
+             return !host.empty() && match.host_kind == match_kind::exact
+                    && parse_name(shared_name::type::host, match.host).text
+                         == host;
+           })
+         > 0;
 }
 
 } // namespace
@@ -87,6 +73,14 @@ void route_table::keep_roots(const std::set<std::string>& roots) {
 void route_table::set_certificates(const certificate_names& files) {
   owners_.set_certificates(files);
   review_tenants();
+}
+
+void route_table::set_cluster_name(const std::string& host) {
+  if (std::exchange(cluster_name_, host) == host)
+    return;
+  for (const auto& [name, which] : apps_)
+    if (which.service)
+      redefined_.insert(name);
 }
 
 void route_table::review_tenants(const std::string& role) {
@@ -378,6 +372,10 @@ std::vector<pool_finding> route_table::grant(const std::string& name,
             kept.routing.loopback_ports.erase(number);
           return !why.empty();
         });
+    if (drop_host(kept.routing, cluster_name_))
+      found.push_back({Finding::NOTE,
+                       "host " + cluster_name_ + " is the cluster's name", -1,
+                       codes::route_refused});
     if (kept.routing.is_reachable())
       which.granted[backend] = {index, std::move(kept)};
   }

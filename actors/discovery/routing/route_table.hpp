@@ -33,6 +33,9 @@ public:
 
   void set_certificates(const certificate_names& files);
 
+  /// No app is routed under this host. Empty for none.
+  void set_cluster_name(const std::string& host);
+
   /// The services that lack a host, a path, a port or a certificate because it
   /// is another's, or because their tenant has too many routes; and those
   /// with an instance that is not where it is listed.
@@ -107,6 +110,7 @@ private:
   pool_ptr build_pool(const std::string& pool_name) const;
 
   routing_options options_;
+  std::string cluster_name_;
   std::map<std::string, app> apps_;
   std::map<std::string, std::set<std::string>> members_;
   claim_table claims_;

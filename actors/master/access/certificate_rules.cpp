@@ -7,6 +7,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/certificates.hpp"
+#include "runtime/security/master_host.hpp"
 #include "storage/cluster/cluster_state.hpp"
 
 #include <algorithm>
@@ -89,6 +90,16 @@ status validate_settings(const Settings& settings) {
   return {};
 }
 
+status validate_name(const std::string& host) {
+  if (is_dns_name(host) && !host.starts_with('*') && host != "localhost"
+      && host != master_host)
+    return {};
+  return fail(errc::invalid_argument,
+              quoted_excerpt(host)
+                + " cannot name a cluster; give a DNS name such as "
+                  "agora.example, without a scheme or a port");
+}
+
 std::set<std::string> node_names(const cluster_state& state) {
   std::set<std::string> names{"localhost"};
   auto add = [&](const std::string& host) {
@@ -97,6 +108,7 @@ std::set<std::string> node_names(const cluster_state& state) {
       names.insert("*" + name.substr(dot));
     names.insert(std::move(name));
   };
+  add(master_host);
   for (const auto& entry : state.access().range(access_keys::tokens))
     if (const auto& holder = entry.second.token().principal();
         holder.level() == session::Principal::MASTER)
@@ -125,11 +137,15 @@ std::string refusal_of(const Sync::Host& wish, const Settings& settings,
 }
 
 bool is_configuration(const std::string& request) {
-  return parse_or_empty(request).has_configure();
+  auto parsed = parse_or_empty(request);
+  return parsed.has_configure() || parsed.has_set_name();
 }
 
 std::string audit_text(const std::string& request) {
-  auto change = parse_or_empty(request).configure();
+  auto parsed = parse_or_empty(request);
+  if (const auto& host = parsed.set_name().host(); parsed.has_set_name())
+    return "name " + (host.empty() ? "(removed)" : host);
+  auto change = parsed.configure();
   if (!change.has_settings())
     return "certificates";
   change.mutable_settings()->clear_acme_ca();

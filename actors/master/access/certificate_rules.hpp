@@ -26,6 +26,9 @@ bool matches_any(
 /// @returns errc::invalid_argument, naming the flag.
 status validate_settings(const Settings& settings);
 
+/// @returns errc::invalid_argument unless a cluster can have this name.
+status validate_name(const std::string& host);
+
 /// The names of masters and agents, and the wildcards that cover them.
 std::set<std::string> node_names(const cluster_state& state);
 
@@ -36,7 +39,7 @@ std::string refusal_of(const Sync::Host& wish, const Settings& settings,
 
 // These take a serialized Request.
 
-/// Only a configuration is audited, and counts as a change.
+/// Only a change of the settings or the name is audited, and counts as one.
 bool is_configuration(const std::string& request);
 
 /// What the audit log says of it; never a key.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/access/cluster_authority.hpp"
 
+#include "actors/master/access/cluster_name.hpp"
 #include "actors/master/access/host_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -219,6 +220,8 @@ cluster_authority::issue(const Principal& who,
       authorize(&who, permission::operate))
     terms.hosts = permitted_hosts(who, std::move(terms.hosts), state.access(),
                                   settings_.agent_hosts, own ? own->name : "");
+  terms.hosts = without_reserved_hosts(who, std::move(terms.hosts),
+                                       cluster_name(state.access(), key()));
   auto certificate
     = issue_certificate(key().text(), request.public_key(), terms);
   if (!certificate)

@@ -3,6 +3,7 @@
 #include "actors/master/access/host_rules.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/security/master_host.hpp"
 
 #include <arpa/inet.h>
 
@@ -82,6 +83,19 @@ permitted_hosts(const session::Principal& who, std::vector<std::string> wanted,
   });
   if (omitted > 0 && wanted.empty())
     wanted.push_back(address);
+  return wanted;
+}
+
+std::vector<std::string>
+without_reserved_hosts(const session::Principal& who,
+                       std::vector<std::string> wanted,
+                       const std::string& cluster_name) {
+  auto omitted = std::erase_if(wanted, [&](const std::string& given) {
+    auto host = canonical_host(given);
+    return host == master_host || (!host.empty() && host == cluster_name);
+  });
+  if (omitted > 0 && wanted.empty())
+    wanted.push_back(canonical_host(who.address()));
   return wanted;
 }
 

@@ -20,4 +20,12 @@ permitted_hosts(const session::Principal& who, std::vector<std::string> wanted,
                 const std::vector<std::string>& patterns,
                 const std::string& issuer = {});
 
+/// Omits the hosts by which clients and balancers know the masters. Not even
+/// an operator's scheduler gets those.
+/// @param cluster_name Empty for none.
+std::vector<std::string>
+without_reserved_hosts(const session::Principal& who,
+                       std::vector<std::string> wanted,
+                       const std::string& cluster_name);
+
 } // namespace agora

@@ -332,7 +332,20 @@ private:
   master_ptr self_;
 };
 
-/// A key rotation waits for all members, which only the log knows.
+std::vector<https::Name::Master> voters_in(const session::MasterList& list) {
+  std::vector<https::Name::Master> voters;
+  for (const auto& one : list.masters()) {
+    if (one.learner())
+      continue;
+    voters.emplace_back().set_number(one.number());
+    if (one.has_http_address())
+      voters.back().set_http_address(one.http_address());
+  }
+  return voters;
+}
+
+/// Only the log knows the members. A key rotation waits for all of them, and
+/// the balancers forward the cluster's name to them.
 void refresh_members(master_ptr self) {
   auto since = self->state.leading->number;
   self->request(self->state.log, members_timeout, get_log_members{})
@@ -341,8 +354,10 @@ void refresh_members(master_ptr self) {
         std::map<uint32_t, std::string> members;
         for (const auto& one : list.masters())
           members[one.number()] = one.address();
-        if (auto* leading = same_leadership(self, since))
+        if (auto* leading = same_leadership(self, since)) {
           leading->machine.set_members(std::move(members));
+          leading->machine.certificates().set_masters(voters_in(list));
+        }
       },
       [](const caf::error&) {
         // The next report of a master asks again.
@@ -374,9 +389,12 @@ status take(master_ptr self, session_number number,
     return {};
   }
   if (kind != tool_request_class::change) {
-    auto is_of_master = request.check_token().keys().has_master();
+    auto needs_members
+      = request.check_token().keys().has_master()
+        || (request.has_https()
+            && self->state.leading->machine.certificates().has_name());
     auto bad = self->state.leading->reads.add(number, std::move(request));
-    if (is_of_master && !bad)
+    if (needs_members && !bad)
       refresh_members(self);
     return bad;
   }

@@ -4,13 +4,16 @@
 
 #include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/access/cluster_name.hpp"
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/access/user_lists.hpp"
 #include "actors/master/security/security_requests.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/app_certificates.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/master_host.hpp"
 
 #include <algorithm>
 
@@ -92,6 +95,8 @@ status certificate_handler::handle(const operator_call& call) {
   switch (request.request_case()) {
     case Request::kConfigure:
       return configure(call, request.configure());
+    case Request::kSetName:
+      return set_name(call, ascii_lower(request.set_name().host()));
     case Request::kWork:
       return take_work(call, request.work());
     case Request::kSync:
@@ -120,9 +125,15 @@ status certificate_handler::load() {
   if (loaded_ == context_.state.credentials_version())
     return {};
   view_.records.clear();
+  // The balancers need time to report that they serve a new name.
+  if (auto name = cluster_name(context_.state.access(), key);
+      std::exchange(view_.name, name) != name)
+    named_at_ = context_.now;
   for (const auto& entry : context_.state.access().range(
          std::string{access_keys::secrets} + secret_role + " ")) {
     const auto& name = entry.second.secret().name();
+    if (name == cluster_name_secret)
+      continue;
     auto value = key.unseal(secret_context(secret_role, name),
                             entry.second.secret().sealed());
     if (!value
@@ -167,9 +178,12 @@ void certificate_handler::review_hosts() {
   for (const auto& entry : proxies_)
     for (const auto& wish : entry.second.said.hosts())
       if (auto [at, is_new] = view_.wanted.try_emplace(wish.host());
-          is_new || !at->second.refusal.empty())
-        at->second = {wish.tenant(),
-                      refusal_of(wish, view_.settings, context_.state, nodes)};
+          is_new || !at->second.refusal.empty()) {
+        auto refusal = refusal_by_name(wish, view_);
+        if (refusal.empty() && !wish.is_name())
+          refusal = refusal_of(wish, view_.settings, context_.state, nodes);
+        at->second = {wish.tenant(), std::move(refusal)};
+      }
   if (auto text = challenges_of(view_);
       std::exchange(challenges_, text) != text)
     challenges_since_ = context_.now;
@@ -189,9 +203,11 @@ void certificate_handler::sign(Record& record) const {
   const auto& authority = *context_.settings.authority;
   auto key = make_private_key();
   auto until = context_.wall + authority.settings().certificate_ttl;
+  // Agora's programs refuse an app's certificate, and must accept the name's.
+  auto is_name = record.host() == view_.name;
   auto chain = issue_certificate(authority.key().text(), public_key_of(key),
-                                 {std::string{app_unit},
-                                  "Agora app",
+                                 {std::string{is_name ? server_unit : app_unit},
+                                  is_name ? "Agora cluster" : "Agora app",
                                   {record.host()},
                                   context_.wall,
                                   until});
@@ -224,6 +240,63 @@ status certificate_handler::configure(const operator_call& call,
   cluster::AccessChanged change;
   put(change, settings_name, settings);
   return propose_access(call, std::move(change));
+}
+
+proxy_reports certificate_handler::reports() const {
+  proxy_reports all;
+  for (const auto& entry : proxies_)
+    all.push_back(&entry.second.said);
+  return all;
+}
+
+status certificate_handler::check_new_name(const std::string& host) const {
+  if (auto bad = validate_name(host))
+    return bad;
+  auto is_agents = false;
+  context_.state.for_each_agent([&](const agent_record& agent) {
+    is_agents = is_agents || ascii_lower(agent.hostname) == host;
+    return !is_agents;
+  });
+  if (is_agents)
+    return fail(errc::conflict, host
+                                  + " is the address of an agent, which "
+                                    "would lose its certificate for it");
+  if (auto own = read_certificate(context_.settings.authority->certificate());
+      own && std::ranges::count(own->hosts, master_host) == 0)
+    return fail(errc::conflict,
+                std::string{"the balancers know a master by the DNS name "}
+                  + master_host + "; add it to each master's --tls-cert");
+  return check_free_name(host, view_, reports());
+}
+
+status certificate_handler::set_name(const operator_call& call,
+                                     const std::string& host) {
+  if (!context_.state.supports(feature::cluster_name))
+    return not_upgraded(feature::cluster_name);
+  auto is_new = host != view_.name;
+  if (auto bad = is_new && !host.empty() ? check_new_name(host) : status{})
+    return bad;
+  SetName stored;
+  stored.set_host(host);
+  cluster::AccessChanged change;
+  put(change, cluster_name_secret, stored);
+  // The cluster's CA signs differently for the name and for apps, so neither
+  // may inherit the other's certificate.
+  for (const auto& moved : {view_.name, host})
+    if (is_new && view_.record_of(moved).issuer() == view_.cluster_issuer) {
+      Record blank;
+      blank.set_host(moved);
+      put(change, moved, blank);
+    }
+  return propose_access(call, std::move(change));
+}
+
+Name certificate_handler::name_for_proxies() const {
+  Name name;
+  name.set_host(view_.name);
+  name.mutable_masters()->Assign(masters_.begin(), masters_.end());
+  name.set_ca(context_.settings.authority->trusted());
+  return name;
 }
 
 status certificate_handler::take_work(const operator_call& call, Work work) {
@@ -267,23 +340,33 @@ status certificate_handler::take_work(const operator_call& call, Work work) {
 
 status certificate_handler::take_sync(const operator_call& call,
                                       const Sync& sync) {
-  if (!view_.is_enabled()
-      || !scope_of(context_.principal_of(call.session)).empty()) {
+  if (!scope_of(context_.principal_of(call.session)).empty()) {
     call.answer().set_https("");
     return {};
   }
+  Response response;
+  if (has_name())
+    *response.mutable_name() = name_for_proxies();
+  if (!view_.is_enabled())
+    return respond(call, std::move(response));
   if (proxies_.size() >= pollers_limit && !proxies_.contains(sync.process()))
     return fail(errc::limit_reached, "too many proxies ask for certificates");
   auto before = std::exchange(proxies_[sync.process()], {sync, context_.now});
   if (before.said.SerializeAsString() != sync.SerializeAsString())
     review_at_.reset();
   review_hosts();
-  Response response;
   response.set_challenges(challenges_);
   auto all = describe_certificates(view_);
   size_t pems = 0;
   for (const auto& wish : sync.hosts()) {
     auto one = all.at(wish.host());
+    if (auto refusal = refusal_by_name(wish, view_); !refusal.empty()) {
+      one.set_state("refused");
+      one.set_problem(refusal);
+    } else if (wish.is_name()) {
+      response.mutable_name()->set_is_public(one.has_issuer()
+                                             && one.issuer() != "cluster");
+    }
     const auto& pem = view_.record_of(wish.host()).pem();
     if (!pem.empty() && one.state() != "refused"
         && sha256_of(pem) != wish.digest() && pems++ < pems_per_response)
@@ -308,6 +391,12 @@ status certificate_handler::list(const operator_call& call) {
   }
   if (view_.is_enabled() && view_.is_settled && proxies_.empty())
     response.set_problem("no balancer asks for certificates");
+  if (has_name())
+    response.mutable_name()->set_host(view_.name);
+  if (auto problem = has_name() ? problem_of_name(view_, reports()) : "";
+      !problem.empty() && who->role().empty()
+      && (!view_.is_enabled() || context_.now > named_at_ + poll_timeout))
+    response.mutable_name()->set_problem(problem);
   return respond(call, std::move(response));
 }
 

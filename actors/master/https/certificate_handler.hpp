@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/master/https/order_planner.hpp"
+#include "actors/master/https/name_rules.hpp"
 #include "actors/master/state/operator_call.hpp"
 
 namespace agora::https {
@@ -22,6 +22,15 @@ public:
   /// The entry that a request has proposed is applied or rejected.
   void applied(const proposed_for_tool& why);
 
+  /// Whether the balancers need the masters' addresses.
+  bool has_name() const {
+    return !view_.name.empty();
+  }
+
+  void set_masters(std::vector<Name::Master> masters) {
+    masters_ = std::move(masters);
+  }
+
 private:
   using time_point = std::chrono::steady_clock::time_point;
 
@@ -37,6 +46,10 @@ private:
            const google::protobuf::Message& value) const;
   void sign(Record& record) const;
   status configure(const operator_call& call, const Configure& wanted);
+  status set_name(const operator_call& call, const std::string& host);
+  status check_new_name(const std::string& host) const;
+  proxy_reports reports() const;
+  Name name_for_proxies() const;
   status take_work(const operator_call& call, Work work);
   status take_sync(const operator_call& call, const Sync& sync);
   status list(const operator_call& call);
@@ -48,7 +61,11 @@ private:
   std::optional<uint64_t> loaded_;
   /// Since when this leader has known that HTTPS is enabled.
   std::optional<time_point> enabled_at_;
+  /// Since when it has known the present name.
+  time_point named_at_;
   std::map<std::string, proxy> proxies_;
+  /// The voters. Only the log knows them, so the actor hands them in.
+  std::vector<Name::Master> masters_;
   std::map<std::string, time_point> schedulers_heard_;
   /// When view_.wanted is computed again. Unset: at once.
   std::optional<time_point> review_at_;

@@ -11,8 +11,8 @@
 
 namespace agora::https {
 
-/// One role has 1,000 secrets, and the settings take one.
-inline constexpr size_t certificates_limit = 999;
+/// One role has 1,000 secrets, and the settings and the name take two.
+inline constexpr size_t certificates_limit = 998;
 /// Of one top-level tenant.
 inline constexpr size_t tenant_certificates_limit = 250;
 inline constexpr size_t open_orders_limit = 4;
@@ -24,10 +24,12 @@ struct wanted_host {
   std::string refusal = {};
 };
 
-/// What the planner reads. The settings and the records are durable; a new
-/// leader learns the rest from the polls of balancers and schedulers.
+/// What the planner reads. The settings, the name and the records are durable;
+/// a new leader learns the rest from the polls of balancers and schedulers.
 struct certificate_view {
   Settings settings;
+  /// The cluster's; empty for none.
+  std::string name;
   std::map<std::string, Record> records;
   std::map<std::string, wanted_host> wanted;
   /// Record.issuer of what the cluster's CA signs now.

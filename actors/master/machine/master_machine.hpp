@@ -173,6 +173,10 @@ public:
     context_.rotation.members = std::move(addresses);
   }
 
+  https::certificate_handler& certificates() {
+    return tools_.certificates();
+  }
+
   void set_master_addresses(std::vector<std::string> addresses) {
     context_.master_addresses = std::move(addresses);
   }

@@ -49,6 +49,10 @@ public:
     return node_reports_;
   }
 
+  https::certificate_handler& certificates() {
+    return certificates_;
+  }
+
   status get_node_reports(const operator_call& call);
 
   status answer_https(const operator_call& call) {

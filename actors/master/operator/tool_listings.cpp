@@ -4,6 +4,8 @@
 
 #include "runtime/resources/lent_room.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
+#include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/access/cluster_name.hpp"
 #include "actors/master/access/launch_access.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "storage/cluster/format/record_codec.hpp"
@@ -180,6 +182,10 @@ void tool_listings::status(session::ClusterStatus& out) const {
   if (auto security = describe_security(
         state_, settings_, leading_ != nullptr ? &leading_->rotation : nullptr))
     *out.mutable_security() = std::move(*security);
+  if (const auto& authority = settings_.authority)
+    if (auto name = cluster_name(state_.access(), authority->key());
+        !name.empty())
+      out.set_url("https://" + name);
   resources total;
   resources used;
   uint32_t attached = 0;

@@ -4,6 +4,7 @@
 // An invitation is a signed token with no rights, and a record that describes
 // the token to be had for it. The record has no hash, so it admits nobody.
 #include "actors/master/access/cluster_authority.hpp"
+#include "actors/master/access/cluster_name.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/security/crypto.hpp"
 
@@ -58,10 +59,17 @@ status create_invitation(const operator_call& call) {
     context.wall + cluster_authority::join_token_ttl);
   claims.set_id(granted.id());
   claims.set_expires_ns(std::min(claims.expires_ns(), granted.expires_ns()));
-  info->set_token(sign_with_addresses(context, claims));
 
   cluster::AccessChanged change;
   *change.add_put()->mutable_token()->mutable_principal() = granted;
+  // The record lacks the URL, or the token made from it would have it too.
+  if (auto name
+      = cluster_name(context.state.access(), context.settings.authority->key());
+      !name.empty()) {
+    claims.set_url("https://" + name);
+    granted.set_url(claims.url());
+  }
+  info->set_token(sign_with_addresses(context, claims));
   erase_lapsed_invitation(context, change);
   return propose_access(call, std::move(change), info);
 }

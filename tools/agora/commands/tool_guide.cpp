@@ -130,6 +130,9 @@ certificate configure --acme-email ops@example.com
 certificate list
 certificate retry
 certificate disable
+name set agora.example
+name show
+name clear
 backup cluster.backup
 orphans list
 orphans adopt TASK_ID

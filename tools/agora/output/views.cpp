@@ -151,6 +151,8 @@ std::string view_of(const session::ClusterStatus& cluster,
                     const std::string& master, const view_style& style) {
   detail_list details{style.colour};
   details.add("cluster", cluster.cluster_id());
+  if (cluster.has_url())
+    details.add("url", cluster.url());
   details.add("master",
               master + ", " + cluster.software() + ", "
                 + (cluster.has_leading_since_ns()

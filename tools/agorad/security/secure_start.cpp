@@ -6,6 +6,7 @@
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/master_host.hpp"
 #include "runtime/security/private_file.hpp"
 #include "tools/agorad/security/credential_recorder.hpp"
 #include "tools/agorad/security/join_token.hpp"
@@ -21,11 +22,10 @@ namespace {
 using session::Principal;
 
 std::vector<std::string> node_hosts(const cluster_node_settings& settings,
-                                    const std::string& advertised) {
-  return certificate_hosts(
-    settings.security,
-    {advertised, settings.listens_at().host,
-     settings.http_listen.value_or(settings.listens_at()).host});
+                                    std::vector<std::string> hosts) {
+  hosts.push_back(settings.listens_at().host);
+  hosts.push_back(settings.http_listen.value_or(settings.listens_at()).host);
+  return certificate_hosts(settings.security, std::move(hosts));
 }
 
 /// The token pins the CA, so that it is sent to no other cluster.
@@ -194,8 +194,10 @@ result<security_ptr> secure_master(const cluster_node_settings& settings,
   auto key = is_new ? read_newest_key(key_file, work_dir) : is_new.error();
   if (!key)
     return key.error();
-  certificate_keeper keeper{flags, directory,
-                            node_hosts(settings, masters[0].host)};
+  // Clients at the end of an SSH tunnel know the master as localhost.
+  certificate_keeper keeper{
+    flags, directory,
+    node_hosts(settings, {masters[0].host, "127.0.0.1", master_host})};
   auto authority = std::make_shared<cluster_authority>(*key, keeper.context(),
                                                        flags.authority);
   auto bad = load_master_certificate(keeper, authority, flags, directory);
@@ -245,7 +247,7 @@ result<security_ptr> secure_agent(const cluster_node_settings& settings,
     return security_ptr{};
   auto directory = security_directory(work_dir);
   certificate_keeper keeper{
-    flags, directory, node_hosts(settings, settings.advertised_at(0).host)};
+    flags, directory, node_hosts(settings, {settings.advertised_at(0).host})};
   auto loaded = keeper.load({});
   if (loaded && !*loaded) {
     auto issued = join_cluster(flags, Principal::JOIN_AGENT, masters,

@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/invitation_link.hpp"
 #include "runtime/node/node_config.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/security/key_files.hpp"
@@ -46,6 +48,8 @@ void show_plan(const setup_request& request) {
   if (request.is_new && !request.token && !own.record.is_restored()
       && !request.settings.no_network)
     say("Would enable the cluster network");
+  if (!request.settings.name.empty() && own.record.stage != setup_stage::ready)
+    say("Would name the cluster " + ascii_lower(request.settings.name));
   say(fmt::format("Would keep keys and tokens in {} and {}, and start {}",
                   own.paths.etc().string(), own.paths.data().string(),
                   join_words(node_kinds(own.record.is_server), ", ")));
@@ -130,20 +134,54 @@ status configure_https(const cluster_access& admin,
   return admin.change(envelope);
 }
 
-status print_next_commands(const cluster_access& admin, const machine& own) {
+/// @returns https://NAME; empty if the cluster has no name.
+result<std::string> configure_name(const cluster_access& admin,
+                                   const setup_request& request) {
+  session::ToolRequest envelope;
+  envelope.mutable_get_status();
+  auto answer = admin.ask(envelope);
+  if (!answer)
+    return answer.error();
+  auto url = answer->status().url();
+  auto name = ascii_lower(request.settings.name);
+  if (name.empty() || url == "https://" + name)
+    return url;
+  // A repeated command must not undo what was configured since.
+  if (request.own.record.stage == setup_stage::ready) {
+    say("Note: a repeated init changes no name; run `agora name set " + name
+        + "`");
+    return url;
+  }
+  https::Request change;
+  change.mutable_set_name()->set_host(name);
+  envelope.set_https(change.SerializeAsString());
+  if (auto bad = admin.change(envelope))
+    return bad;
+  return "https://" + name;
+}
+
+status print_next_commands(const cluster_access& admin, const machine& own,
+                           const std::string& url) {
   auto server = admin.create_token(Principal::JOIN_MASTER, "");
   auto worker = server ? admin.create_token(Principal::JOIN_AGENT, "") : server;
   session::ToolRequest request;
   request.mutable_create_invitation()->set_level(Principal::ADMIN);
   auto invitation = worker ? admin.ask(request) : worker.error();
-  if (!invitation)
-    return invitation.error();
+  auto for_browser = invitation ? admin.ask(request) : invitation;
+  if (!for_browser)
+    return for_browser.error();
   fmt::print("\nThese commands work for 24 hours.\n"
              "On two more machines, so that any one may fail:\n"
              "  agorad join --server {}\n"
              "On any further machine:\n  agorad join {}\n"
-             "On your own computer, once:\n  agora login {}\n\n",
-             *server, *worker, invitation->token().token());
+             "On your own computer, once:\n  agora login {}\n"
+             "In a browser, once:\n  {}\n\n",
+             *server, *worker, invitation->token().token(),
+             invitation_link(url, for_browser->token().token()));
+  if (invitation->token().principal().has_url())
+    say("Point " + url.substr(url.rfind('/') + 1)
+        + " at the servers' public addresses. Your own computer needs only "
+          "port 443; an ACME server needs port 80.");
   say("Keep a copy of " + key_file_in(own.node("master").work_dir()).string()
       + ": backups need it.");
   if (own.record.is_restored() && own.record.stage != setup_stage::ready)
@@ -163,11 +201,19 @@ result<std::string> finish_server(caf::actor_system& system,
     return bad;
   if (auto bad = request.token ? status{} : configure_network(*admin, request))
     return bad;
+  auto url = configure_name(*admin, request);
+  if (!url)
+    return url.error();
+  if (url->empty())
+    *url = "https://"
+           + to_string(
+             node_address{own.record.address,
+                          own.node("master").listeners()["http-listen"].port});
   // What a script repeats at each boot often goes to a log.
   if (!request.token
       && (own.record.stage != setup_stage::ready
           || ::isatty(STDOUT_FILENO) != 0))
-    if (auto bad = print_next_commands(*admin, own))
+    if (auto bad = print_next_commands(*admin, own, *url))
       return bad;
   auto list = admin->masters();
   if (!list)
@@ -175,9 +221,7 @@ result<std::string> finish_server(caf::actor_system& system,
   if (list->masters_size() == 2)
     say(
       "Note: if either of two servers fails, no task can start; add a third.");
-  auto web = own.node("master").listeners()["http-listen"];
-  return "a server; the web UI is at https://"
-         + to_string(node_address{own.record.address, web.port});
+  return "a server; the web UI is at " + *url;
 }
 
 status start_machine(caf::actor_system& system, setup_request& request,

@@ -93,8 +93,12 @@ void add_setup_commands(command& line, setup_settings& settings) {
     line, settings, "init", init_machine,
     "Makes this machine the first server of a secure cluster, with a balancer, "
     "DNS and HTTPS. It prints the commands for other machines.");
+  init.option("--name", settings.name,
+              "a DNS name under which the balancers serve the API and the web "
+              "UI on port 443, also behind NAT");
   init.option("--acme-email", settings.acme["--acme-email"],
-              "get certificates for the apps' domains by ACME, and accept the "
+              "get certificates for the name and the apps' domains by ACME, "
+              "and accept the "
               "CA's terms; without it, the cluster's own CA issues them");
   init.option("--acme-directory", settings.acme["--acme-directory"],
               "the URL of another ACME server than Let's Encrypt");

@@ -42,6 +42,9 @@ struct setup_settings {
   /// NAME=VALUE, by the kind of node.
   std::map<std::string, std::vector<std::string>> overrides;
 
+  // Of init: as for `agora name set`.
+  std::string name;
+
   // Of init: the flags of `agora certificate configure`.
   std::map<std::string, std::string> acme;
 

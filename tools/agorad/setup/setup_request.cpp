@@ -4,6 +4,7 @@
 
 #include "actors/master/access/certificate_rules.hpp"
 #include "actors/security/acme_flags.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/security/crypto.hpp"
@@ -60,6 +61,20 @@ status read_https_settings(setup_request& request) {
   return bad ? wrong_flag(text_of(bad)) : bad;
 }
 
+status check_name(const setup_request& request) {
+  const auto& name = request.settings.name;
+  auto bad = name.empty() ? status{} : https::validate_name(ascii_lower(name));
+  return bad ? wrong_flag("--name: " + text_of(bad)) : bad;
+}
+
+/// Only HAProxy serves the name.
+status check_name_is_served(const setup_request& request) {
+  if (request.settings.name.empty()
+      || request.own.node("discovery").values.contains("https-listen"))
+    return {};
+  return wrong_flag("--name needs HAProxy; leave out haproxy=false");
+}
+
 status check_way_to_run(const setup_settings& settings) {
   if (!settings.foreground && settings.prefix != "/")
     return wrong_flag("systemd's units know no --prefix; add --foreground");
@@ -82,8 +97,15 @@ status plan_new_machine(setup_request& request) {
   auto& own = request.own;
   auto& record = own.record;
   auto address = find_address(request);
-  if (auto bad = address ? check_own_address(*address) : address.error())
-    return bad;
+  if (!address)
+    return address.error();
+  if (auto bad = check_own_address(*address))
+    return request.token || is_loopback(*address)
+             ? bad
+             : wrong_flag(
+               text_of(bad)
+               + "; if it is the public address of a NAT, point a DNS "
+                 "name at it, and give that as --name");
   record.address = *address;
   record.is_server = !request.token || request.settings.is_server;
   if (request.token) {
@@ -164,9 +186,11 @@ result<setup_request> make_request(const setup_settings& settings,
   }
   auto bad = read_overrides(request);
   bad = bad ? bad : read_https_settings(request);
+  bad = bad ? bad : check_name(request);
   bad = bad ? bad : check_way_to_run(settings);
   if (!bad)
     bad = request.is_new ? plan_new_machine(request) : plan_repetition(request);
+  bad = bad ? bad : check_name_is_served(request);
   bad = bad ? bad : check_node_settings(own);
   if (!bad && request.is_new)
     bad = check_ports(own);

@@ -55,17 +55,82 @@ std::string issuers_text(const https::Settings& settings) {
   return text;
 }
 
+status send_change(const tool_settings& tool, const https::Request& request) {
+  if (!tool.tenant.empty())
+    return fail(errc::invalid_config,
+                "this changes the whole cluster; leave out --tenant");
+  auto answer = ask_https(tool, request);
+  return answer ? status{} : answer.error();
+}
+
 tool_exit change_https(const tool_settings& tool,
                        const https::Configure& change,
                        const std::string& outcome) {
-  if (!tool.tenant.empty())
-    return report(fail(errc::invalid_config,
-                       "this changes the whole cluster; leave out --tenant"));
   https::Request request;
   *request.mutable_configure() = change;
-  if (auto answer = ask_https(tool, request); !answer)
-    return report(answer.error());
+  if (auto bad = send_change(tool, request))
+    return report(bad);
   return tool.json() ? print_json(change) : print_text(outcome);
+}
+
+/// @param host Empty removes the name.
+tool_exit set_cluster_name(const tool_settings& tool, const std::string& host) {
+  https::Request request;
+  request.mutable_set_name()->set_host(host);
+  if (auto bad = send_change(tool, request))
+    return report(bad);
+  if (tool.json())
+    return print_json(request.set_name());
+  return print_text(host.empty() ? "The cluster has no name.\n"
+                                 : "Point " + host
+                                     + " at the servers. `agora name show` "
+                                       "says when https://"
+                                     + host + " has its certificate.\n");
+}
+
+tool_exit show_cluster_name(const tool_settings& tool) {
+  https::Request request;
+  request.set_list(true);
+  auto list = ask_https(tool, request);
+  if (!list)
+    return report(list.error());
+  const auto& name = list->name();
+  https::Response shown;
+  auto text = name.has_host() ? "https://" + printable(name.host()) + "\n"
+                              : "The cluster has no name.\n";
+  if (name.has_host())
+    *shown.mutable_name() = name;
+  for (const auto& one : list->certificates())
+    if (one.host() == name.host() && list->enabled())
+      *shown.add_certificates() = one;
+  for (const auto& one : shown.certificates())
+    text += printable("Its certificate is " + one.state()
+                      + (one.has_problem() ? ": " + one.problem() : ""))
+            + "\n";
+  if (name.has_problem())
+    text += printable("Warning: " + name.problem()) + "\n";
+  return tool.json() ? print_json(shown) : print_text(text);
+}
+
+void add_name_commands(command& line, const tool_settings& tool) {
+  auto& group = line.subcommand(
+    "name", "Serves the API and the web UI under one name, on port 443.");
+  auto host = std::make_shared<std::string>();
+  auto& set = group.subcommand("set", "Gives the cluster a name, or another.");
+  set.argument("NAME", *host, "a DNS name that points at the servers");
+  set.on_run([&tool, host] {
+    return static_cast<int>(
+      host->empty() ? report(
+        fail(errc::invalid_config, "name set: NAME is empty; see `name clear`"))
+                    : set_cluster_name(tool, ascii_lower(*host)));
+  });
+  group.subcommand("show", "Shows the name, and the state of its certificate.")
+    .on_run([&tool] {
+      return static_cast<int>(show_cluster_name(tool));
+    });
+  group.subcommand("clear", "Removes the name.").on_run([&tool] {
+    return static_cast<int>(set_cluster_name(tool, ""));
+  });
 }
 
 tool_exit configure_https(const tool_settings& tool,
@@ -164,6 +229,7 @@ void add_certificate_commands(command& line, const tool_settings& tool) {
     return static_cast<int>(change_https(
       tool, change, "Certificates are no longer ordered or renewed.\n"));
   });
+  add_name_commands(line, tool);
 }
 
 } // namespace agora

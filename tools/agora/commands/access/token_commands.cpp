@@ -1,7 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/invitation_link.hpp"
 #include "runtime/messaging/relay_client.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/cluster_key.hpp"
@@ -143,6 +145,23 @@ tool_exit log_out(access_call& call) {
   return bad ? report(bad) : tool_exit::ok;
 }
 
+/// Without a name, the link leads to the HTTP port of the master that answers.
+void print_invitation_link(access_call& call, const session::TokenInfo& made) {
+  auto url = made.principal().url();
+  session::ToolRequest request;
+  request.mutable_get_masters();
+  if (auto list = url.empty() ? call.cluster.ask(std::move(request))
+                              : session::ToolResponse{})
+    for (const auto& one : list->masters().masters())
+      if (one.number() == list->masters().answered_by()
+          && one.has_http_address())
+        url = "https://" + one.http_address();
+  if (!url.empty())
+    std::fprintf(stderr,
+                 "It works once: for `agora login`, or in a browser at\n  %s\n",
+                 printable(invitation_link(url, made.token())).c_str());
+}
+
 tool_exit create_token(access_call& call) {
   const auto& with = call.with;
   auto role = call.role();
@@ -174,6 +193,8 @@ tool_exit create_token(access_call& call) {
   if (call.tool.json())
     return print_json(made->token());
   std::fputs(principal_line(made->token().principal()).c_str(), stderr);
+  if (with.invites)
+    print_invitation_link(call, made->token());
   return print_text(made->token().token() + "\n");
 }
 
