@@ -48,7 +48,7 @@ file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 
 # The kernel needs none of these, so each is a library of its own.
 foreach(folder csi doctor durable history https job load network notify otlp
-               service v1/operator volume)
+               planning service v1/operator volume)
   cmake_path(GET folder FILENAME name)
   file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
   list(REMOVE_ITEM files ${part})
@@ -60,4 +60,5 @@ foreach(folder csi doctor durable history https job load network notify otlp
   endif()
 endforeach()
 agora_proto_library(proto ${files})
+target_link_libraries(agora_planning_proto PUBLIC agora_doctor_proto)
 target_link_libraries(agora_job_proto PUBLIC agora_service_proto)

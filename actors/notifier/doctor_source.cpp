@@ -4,11 +4,12 @@
 
 #include "actors/doctor/survey.hpp"
 #include "actors/notifier/doctor_reading.hpp"
+#include "actors/planning/drill/drill_survey.hpp"
 #include "actors/web/destinations.hpp"
-#include "actors/web/drill_route.hpp"
+#include "actors/web/drill_worker.hpp"
+#include "actors/web/planning_access.hpp"
 #include "actors/web/scheduler_access.hpp"
 #include "runtime/base/wall_clock.hpp"
-#include "runtime/json/json_codec.hpp"
 
 namespace agora::notify {
 
@@ -27,31 +28,16 @@ bool has_several_zones(const session::AgentList& agents) {
 }
 
 std::optional<doctor::Diagnosis>
-drill_all_zones(mesos::master_reader& leader,
-                const doctor::scheduler_survey& schedulers,
+drill_all_zones(const planning::cluster_access& cluster,
                 const session::FrameworkList& reachable) {
-  constexpr size_t workload_pages_limit = 1'000;
-  constexpr size_t workload_bytes_limit = size_t{64} << 20;
-  json_array pages;
-  size_t bytes = 0;
-  for (const auto& one : reachable.frameworks())
-    for (std::string after; pages.size() < workload_pages_limit;) {
-      auto page
-        = schedulers.get(one, "/agora/workload?after=" + percent_encode(after));
-      bytes += page ? to_json(*page).size() : 0;
-      if (!page || bytes > workload_bytes_limit)
-        return std::nullopt;
-      after = (*page)["next"].text();
-      pages.emplace_back(json_object{{"framework", one.info().id().value()},
-                                     {"page", std::move(*page)}});
-      if (after.empty())
-        break;
-    }
-  auto said = web::drill_zones(leader, to_json(pages));
-  doctor::Diagnosis found;
-  if (!said || from_json(*said, found))
-    return std::nullopt;
-  return found;
+  auto found = web::drill_in_worker([&] {
+    auto input = survey_zones(cluster, reachable);
+    // Without some of the apps, their findings would seem to have ended.
+    return input && !input->problems().empty()
+             ? fail(errc::unreachable, input->problems(0))
+             : std::move(input);
+  });
+  return found ? std::optional{found->zones()} : std::nullopt;
 }
 
 } // namespace
@@ -77,7 +63,9 @@ reading doctor_source::read(mesos::master_reader& leader, bool is_secure,
   if (!has_several_zones(seen->agents())) {
     zones_.emplace();
   } else if (auto now = std::chrono::steady_clock::now(); now >= drill_due_) {
-    zones_ = drill_all_zones(leader, schedulers, reachable);
+    zones_ = drill_all_zones(
+      web::access_for(leader, {.is_secure = is_secure, .stop = stop}),
+      reachable);
     drill_due_ = now + (zones_ ? zone_drill_interval : zone_drill_retry);
   }
   if (zones_)

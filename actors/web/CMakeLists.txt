@@ -13,10 +13,12 @@ agora_library(actors/web ACTORS
           api/node_relay.cpp
           demand_summaries.cpp
           destinations.cpp
-          drill_route.cpp
+          drill_worker.cpp
           forwarder.cpp
           history_route.cpp
           leader_routes.cpp
+          planning_access.cpp
+          planning_routes.cpp
           scheduler_access.cpp
           secret_summaries.cpp
           sso_api.cpp
@@ -24,7 +26,7 @@ agora_library(actors/web ACTORS
           task_summaries.cpp
           usage_history.cpp
           web_api.cpp
-  DEPENDS agora::actors_mesos_api agora::actors_notify
+  DEPENDS agora::actors_mesos_api agora::actors_notify agora::actors_planning
           agora::actors_scheduler_survey agora::runtime_oidc
           agora::runtime_history_report agora::service_proto
           agora::volume_proto agora::actors_web_routes)

@@ -10,29 +10,6 @@ namespace agora::web {
 
 namespace {
 
-/// With a user, a path or a query in it, its owner could choose the route.
-bool is_plain_origin(std::string_view origin, bool needs_tls) {
-  constexpr size_t authority_bytes = 300;
-  auto has_tls = origin.starts_with("https://");
-  return (has_tls || (!needs_tls && origin.starts_with("http://")))
-         && is_token(origin.substr(origin.find("//") + 2), ".-_:[]",
-                     authority_bytes);
-}
-
-/// @param info The answer to GET /v2/info.
-status check_identity(const result<http_response>& info,
-                      const std::string& framework_id) {
-  if (!info)
-    return info.error();
-  if (info->status != 200)
-    return fail(errc::unreachable,
-                "/v2/info has the status " + std::to_string(info->status));
-  auto parsed = parse_json(info->body);
-  if (!parsed || (*parsed)["frameworkId"].text() != framework_id)
-    return fail(errc::unreachable, "/v2/info does not name this framework");
-  return {};
-}
-
 http_response sanitized(const std::string& origin, result<http_response> got) {
   if (!got && code_of(got.error()) == errc::limit_reached)
     return not_forwarded(response_for(got.error()));
@@ -60,6 +37,27 @@ http_response sanitized(const std::string& origin, result<http_response> got) {
 http_response not_forwarded(http_response refusal) {
   refusal.headers.emplace_back("Retry-After", "1");
   return refusal;
+}
+
+bool is_plain_origin(std::string_view origin, bool needs_tls) {
+  constexpr size_t authority_bytes = 300;
+  auto has_tls = origin.starts_with("https://");
+  return (has_tls || (!needs_tls && origin.starts_with("http://")))
+         && is_token(origin.substr(origin.find("//") + 2), ".-_:[]",
+                     authority_bytes);
+}
+
+status check_identity(const result<http_response>& info,
+                      const std::string& framework_id) {
+  if (!info)
+    return info.error();
+  if (info->status != 200)
+    return fail(errc::unreachable,
+                "/v2/info has the status " + std::to_string(info->status));
+  auto parsed = parse_json(info->body);
+  if (!parsed || (*parsed)["frameworkId"].text() != framework_id)
+    return fail(errc::unreachable, "/v2/info does not name this framework");
+  return {};
 }
 
 void require_framework(proxy_destination& to, const std::string& framework_id,

@@ -20,6 +20,13 @@ inline constexpr proxy_limits forwarding_limits{.requests = 64,
                                                 .timeout
                                                 = std::chrono::seconds{20}};
 
+/// With a user, a path or a query in it, its owner could choose the route.
+bool is_plain_origin(std::string_view origin, bool needs_tls);
+
+/// @param info The answer to GET /v2/info.
+status check_identity(const result<http_response>& info,
+                      const std::string& framework_id);
+
 /// Lets `to` get the request only after its /v2/info has named this framework,
 /// so that a tenant cannot direct requests to other servers.
 void require_framework(proxy_destination& to, const std::string& framework_id,

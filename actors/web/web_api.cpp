@@ -7,8 +7,8 @@
 #include "actors/notify/requests.hpp"
 #include "actors/web/api/cluster_api.hpp"
 #include "actors/web/destinations.hpp"
-#include "actors/web/drill_route.hpp"
 #include "actors/web/history_route.hpp"
+#include "actors/web/planning_routes.hpp"
 #include "actors/web/scheduler_access.hpp"
 #include "actors/web/sso_api.hpp"
 #include "actors/web/summaries.hpp"
@@ -94,11 +94,6 @@ answer diagnose_apps(master_reader& reader, const exchange& asked) {
     });
   doctor::rank_findings(found);
   return uncached_json(to_json_answer(found));
-}
-
-answer diagnose_zones(master_reader& reader, const exchange& asked) {
-  auto found = drill_zones(reader, asked.request.body);
-  return found ? answer{uncached_json(std::move(*found))} : found.error();
 }
 
 answer describe_network(master_reader& reader, const exchange&) {
@@ -196,7 +191,18 @@ void add_web_api(router& routes, master_handles& node,
   leader.add("agora/app-doctor", "GET", permission::view, lane::bulk,
              diagnose_apps);
   leader.add("agora/drill", "POST", permission::view, lane::bulk,
-             diagnose_zones);
+             serve_posted_drill);
+  leader.add("agora/v1/advice", "POST", permission::view, lane::bulk,
+             serve_advice);
+  leader.add("agora/v1/drill", "POST", permission::view, lane::bulk,
+             serve_drill);
+  leader.add("agora/v1/zone-drill", "GET", permission::view, lane::bulk,
+             serve_zone_drill);
+  leader.add("agora/v1/moves", "POST", permission::operate, lane::bulk,
+             serve_move);
+  // The scheduler decides on more than `view`, by the ticket.
+  leader.add("agora/v1/rebalance", "GET, POST, DELETE", permission::view,
+             lane::bulk, serve_rebalance);
   leader.add("agora/network", "GET", permission::view, lane::bulk,
              describe_network);
   leader.add("agora/notifications", "GET", permission::view, lane::quick,

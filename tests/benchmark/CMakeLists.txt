@@ -8,7 +8,7 @@ agora_benchmark(allocator_benchmark
   DEPENDS agora::actors_allocator agora_allocator)
 agora_benchmark(drill_benchmark
   SOURCES drill_benchmark.cpp
-  DEPENDS agora::tools_agora_drill agora_allocator)
+  DEPENDS agora::actors_planning agora_allocator)
 agora_benchmark(log_benchmark
   SOURCES log_benchmark.cpp
   DEPENDS agora::storage_log agora::storage_store)

@@ -3,10 +3,10 @@
 //
 // A drill without its requests: one of three racks is lost. Each agent runs ten
 // instances, and each app has ten.
+#include "actors/planning/drill/drill_report.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/resources_text.hpp"
-#include "tools/agora/drill/drill_report.hpp"
 
 #include <benchmark/benchmark.h>
 

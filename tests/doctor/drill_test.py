@@ -72,10 +72,41 @@ class DrillTest(TwoTenantsTest):
             "above the limit of 0.5",
             self.tool("drill", "--quota=alpha", "--limit=cpus:0.5").stdout,
         )
+        self.check_drills_by_http()
+
+    def check_drills_by_http(self):
+        def verdicts(token=None, **more):
+            report = self.plan("drill", {"lose": ["zone=b"], **more}, token)
+            self.assertFalse(report["passes"])
+            self.assertEqual(report["problems"], [])
+            return {one["id"]: one["verdict"] for one in report["apps"]}
+
+        alpha = self.tokens["alpha"]
+        self.assertEqual(verdicts(), {"/pinned": "DOWN", "/web": "SHORT"})
+        self.assertEqual(verdicts(tenant="bravo"), {"/pinned": "DOWN"})
+        self.assertEqual(verdicts(alpha), {"/web": "SHORT"})
+        self.plan("drill", {"lose": ["zone=b"], "tenant": "bravo"}, alpha, 404)
+        host = self.cluster.get("/state", "agent1")["hostname"]
+        lost = self.plan("drill", {"lose": [host]})
+        self.assertEqual(len(lost["lost_agents"]), 2)
+        self.assertIn("the masters lose their quorum", str(lost["problems"]))
+        quota = {"role": "alpha", "limits": {"cpus": 8}}
+        self.assertTrue(self.plan("drill", {"quota": quota})["passes"])
+        zones = str(self.plan("zone-drill"))
+        self.assertIn("/pinned of bravo, /web of alpha", zones)
+        zones = str(self.plan("zone-drill", token=alpha))
+        self.assertIn("instances of /web may fit nowhere", zones)
+        self.assertNotIn("bravo", zones)
 
     def test_bad_input_is_refused(self):
         for pages in {}, [{"page": {"apps": 1}}]:
             self.assertEqual(self.post_drill(pages).status, 400)
+        for body, status, reason in (
+            ({}, 400, "give lose"),
+            ({"loose": ["zone=a"]}, 400, "loose"),
+            ({"lose": ["zone=c"]}, 404, "there are: a, b"),
+        ):
+            self.assertIn(reason, self.plan("drill", body, status=status))
         for flags, code, reason in (
             ("", 2, "give --lose"),
             ("--lose=rak=a", 4, "there are: @region, @zone, hostname"),

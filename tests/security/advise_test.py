@@ -40,6 +40,18 @@ class AdviseTest(TwoTenantsTest):
             "advise", "/shop", "--min-days=1", "--output=json"))["advice"]
         return row
 
+    def check_advice_by_http(self):
+        own = self.tokens["alpha"]
+        for body, token in ({}, own), ({"tenant": "alpha"}, None):
+            row, = self.plan("advice", {**body, "min_days": 1}, token)["advice"]
+            self.assertEqual((row["id"], row["reserved"]["mem"]),
+                             ("/shop/web", 512))
+            self.assertTrue(60 < row["advised"]["mem"] < 200, row)
+        self.assertNotIn("shop", str(self.plan("advice", {})))
+        self.plan("advice", {"id": "/sho"}, own, 404)
+        for body in {"min_days": 0}, {"since": "30d"}, {"days": 1}:
+            self.plan("advice", body, own, 400)
+
     def test_a_size_is_advised_applied_and_undone(self):
         self.deploy("alpha", WEB)
         eventually(lambda: (row := self.advice())["enoughData"]
@@ -55,6 +67,7 @@ class AdviseTest(TwoTenantsTest):
             self.assertIn(reason, refused.stderr)
         self.assertEqual(self.advice()["reserved"]["mem"], 512)
         self.assertIn("its version is under a day old", self.advice()["notes"])
+        self.check_advice_by_http()
 
         self.alpha("advise", "/shop/web", "--min-days=1", "--apply", "--wait")
         self.assertTrue(60 < self.advice()["reserved"]["mem"] < 200)

@@ -6,8 +6,8 @@ import json
 import os
 import shutil
 
-from cluster import BIN, eventually
-from secure import SecureTest, marathon
+from cluster import BIN, eventually, request
+from secure import SecureTest, bearer, marathon
 
 
 class TwoTenantsTest(SecureTest):
@@ -67,6 +67,20 @@ class TwoTenantsTest(SecureTest):
         """A request to the tenant's Marathon API, through the root."""
         path = f"/tenants/{tenant}{path}"
         return marathon(self.root, method, path, body, self.tokens[tenant])
+
+    def plan(self, route, body=None, token=None, status=200, **more):
+        """Asks a route below /agora/v1 of the master, by plain HTTP.
+
+        Returns the JSON, or the text of a refusal with the expected `status`.
+        """
+        headers = more.pop("headers", {}) | (bearer(token) if token else {})
+        body = None if body is None else json.dumps(body)
+        answer = request(
+            self.master, f"/agora/v1/{route}", body, headers, **more
+        )
+        self.assertEqual(answer.status, status, answer.data)
+        text = answer.data.decode()
+        return json.loads(text) if status == 200 else text
 
     def await_failure(self, tenant, app_id):
         """The message of the app's last failed task."""

@@ -7,6 +7,7 @@ foreach(suite advice agent_loss deletion restore definitions disks dns dns_hosts
               stored_rules stored_http stored_size traffic verdicts volumes)
   agora_suite(services.${suite} TIMEOUT 900)
 endforeach()
+agora_suite(services.rebalance IMPORTS containers security)
 # `tools/setup python` makes this environment.
 agora_suite(services.answers IMPORTS support ../tools/python
   COMMAND ${PROJECT_SOURCE_DIR}/build/python/bin/python -B

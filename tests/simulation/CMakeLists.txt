@@ -39,7 +39,7 @@ agora_program(service_simulation ACTORS
           services/serving/simulated_discovery.cpp
           services/serving/load_checker.cpp
   DEPENDS agora::actors_discovery_decisions agora::actors_frameworks_service
-          agora::actors_frameworks_job agora::tools_agora_drill
+          agora::actors_frameworks_job agora::actors_planning
           agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation history_simulation
              service_simulation)

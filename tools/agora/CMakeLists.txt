@@ -9,7 +9,7 @@ agora_library(tools/agora_views
           output/work/endpoint_views.cpp output/framework_views.cpp output/human.cpp
           output/log_views.cpp output/work/service_views.cpp output/sharing_views.cpp
           output/work/history_views.cpp output/security_view.cpp
-          output/short_id.cpp output/table.cpp output/views.cpp
+          output/table.cpp output/views.cpp
           output/work/job_views.cpp
           output/work/release_views.cpp
           output/demand_views.cpp output/work/health_views.cpp
@@ -25,6 +25,7 @@ agora_library(tools/agora_site
           site/dependency_graph.cpp site/site_reader.cpp site/site_writer.cpp
           site/running_totals.cpp site/key_check.cpp site/key_probe.cpp site/volume_objects.cpp
   DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
+          agora::actors_planning
           agora::storage_cluster agora::actors_frameworks_job_model)
 
 # From the answers of other schedulers to a site's files.
@@ -37,19 +38,13 @@ agora_library(tools/agora_import
           agora::actors_discovery_decisions agora::runtime_http_client
           agora::tools_agora_site)
 
-# Where volumes may move: plain C++.
-agora_library(tools/agora_volume_users
-  SOURCES commands/volume/target_planner.cpp
-  DEPENDS agora::actors_scheduler_survey agora::tools_agora_site agora::volume_proto)
-
-# The sizes that `agora advise` gives: plain C++.
+# The table of `agora advise`.
 agora_library(tools/agora_advice
-  SOURCES commands/advise/advice_view.cpp commands/advise/size_planner.cpp
-  DEPENDS agora::runtime_history_report agora::tools_agora_views)
+  SOURCES commands/advise/advice_view.cpp
+  DEPENDS agora::actors_planning agora::tools_agora_views)
 
 add_subdirectory(compose/model)
 add_subdirectory(compose/translation)
-add_subdirectory(drill)
 add_subdirectory(schema)
 
 agora_library(tools/agora_client ACTORS
@@ -116,7 +111,7 @@ agora_library(tools/agora_commands
           commands/backup/backup_calls.cpp
           commands/backup/backup_search.cpp commands/backup/lost_volumes.cpp
           commands/backup/restore_command.cpp
-          commands/network_commands.cpp commands/doctor/server_survey.cpp
+          commands/network_commands.cpp client/planning_access.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
@@ -126,7 +121,7 @@ agora_library(tools/agora_commands
           agora::tools_agora_compose_translation
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
           agora::actors_web_routes
-          agora::tools_agora_volume_users agora::tools_agora_drill
+          agora::actors_planning
           agora::runtime_backup agora::tools_agora_advice
           agora::tools_agora_client agora::tools_agora_site agora::runtime_pattern
           agora::tools_agora_views)
@@ -174,7 +169,7 @@ target_link_libraries(agora PRIVATE
   agora::tools_agora_commands agora_lazy_curl agora_version)
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
-             agora_tools_agora_import agora_tools_agora_volume_users
+             agora_tools_agora_import
              agora_tools_agora_advice agora_tools_agora_site agora_tools_agora_views)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/web/drill_worker.hpp"
 #include "runtime/contract/program_build.hpp"
 #include "runtime/node/command_state.hpp"
 #include "tools/agorad/agent_node.hpp"
@@ -19,6 +20,8 @@
 
 int main(int argc, char** argv) {
   using namespace agora;
+  if (argc == 2 && argv[1] == web::drill_worker_flag)
+    return web::run_drill_worker();
   own_software() = dated_version("agorad");
   command_line line{"agorad", "Runs a node of an Agora cluster."};
 

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-# Discovery shares these.
+# Discovery and actors/planning share these.
 agora_library(actors/frameworks/service_names
-  SOURCES model/http_key.cpp model/instance_id.cpp
+  SOURCES model/http_key.cpp model/instance_id.cpp rebalance/plan_driver.cpp
   DEPENDS agora::actors_frameworks_definition_ids agora::runtime_contract
           agora::service_proto)
 
@@ -68,7 +68,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           preparation/preparation_handler.cpp preparation/step_task.cpp
           balancing/answer_judge.cpp balancing/listener_poller.cpp
           balancing/route_judge.cpp deployment/image_pins.cpp
-          balancing/key_checks.cpp
+          balancing/key_checks.cpp rebalance/rebalance_handler.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
           agora::actors_frameworks_kit_placement)
 

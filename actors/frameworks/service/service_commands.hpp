@@ -63,6 +63,15 @@ public:
     return parts_.moves.start(*table().find(id), instance_id, agent);
   }
 
+  /// See rebalance_handler::start.
+  void start_rebalance(const MovePlan& plan) const {
+    parts_.rebalances.start(*table().find(plan.id()), plan);
+  }
+
+  void cancel_rebalance(const std::string& id) const {
+    parts_.rebalances.cancel(*table().find(id));
+  }
+
   /// Gives an instance up without waiting for its agent, and releases its
   /// reservation if it has one.
   void wipe_instance(const std::string& id,

@@ -288,6 +288,7 @@ service_machine::review_holds(service_entry& service) {
   // An agent shuts down whether the service is on hold or not.
   wake(service, drains.leave_before_shutdown(service));
   wake(service, moves.review(service));
+  wake(service, rebalances.review(service));
   if (adoptions.review(service))
     return std::nullopt;
   sizes.review(service);

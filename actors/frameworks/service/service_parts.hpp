@@ -20,7 +20,7 @@
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 #include "actors/frameworks/service/preparation/preparation_handler.hpp"
 #include "actors/frameworks/service/rebalance/copy_handler.hpp"
-#include "actors/frameworks/service/rebalance/move_handler.hpp"
+#include "actors/frameworks/service/rebalance/rebalance_handler.hpp"
 #include "actors/frameworks/service/recovery/orphan_finder.hpp"
 #include "actors/frameworks/service/tenants/cluster_directory.hpp"
 #include "actors/frameworks/service/tenants/framework_handler.hpp"
@@ -61,6 +61,7 @@ struct service_parts {
   launch_queue launches{context, reservations};
   copy_handler copies{context, drains, launches};
   move_handler moves{context, drains, launches};
+  rebalance_handler rebalances{context, moves};
   agent_directory agents{context};
   file_handler files{context};
   balancer_handler balancers{context};

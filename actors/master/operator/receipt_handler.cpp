@@ -17,10 +17,15 @@ session::Receipt receipt_for(const operator_call& call) {
   auto request = call.request;
   request.clear_id();
   session::Receipt receipt;
-  receipt.set_id(encode_hex(
-    sha256_of((who ? who->id() : "") + " " + request.idempotency_key())));
+  // The request of a route that plans differs in a repeat. Such a route appends
+  // a line that stands for what its client has asked for.
+  const auto& key = request.idempotency_key();
+  auto end = std::min(key.find('\n'), key.size());
+  receipt.set_id(
+    encode_hex(sha256_of((who ? who->id() : "") + " " + key.substr(0, end))));
   receipt.set_owner(share_owner(who.get()));
-  receipt.set_request(sha256_of(stable_bytes(request)));
+  receipt.set_request(
+    sha256_of(end < key.size() ? key.substr(end) : stable_bytes(request)));
   return receipt;
 }
 

@@ -2,12 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/services/drill_run.hpp"
 
+#include "actors/planning/drill/drill_report.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "tests/simulation/services/await.hpp"
 #include "tests/simulation/services/simulated_service.hpp"
 #include "tests/simulation/tool_client.hpp"
-#include "tools/agora/drill/drill_report.hpp"
 
 #include <spdlog/fmt/fmt.h>
 

@@ -49,29 +49,6 @@ session::TaskSummary task_of_event(const history::Event& last) {
 
 } // namespace
 
-status read_history_pages(cluster_client& cluster, history::Query query,
-                          const history_page_handler& take) {
-  constexpr int64_t page_items = 5'000;
-  constexpr int history_pages_limit = 10'000;
-  int64_t left = query.limit();
-  for (int count = 0; left > 0 && count < history_pages_limit; ++count) {
-    query.set_limit(static_cast<uint32_t>(std::min(left, page_items)));
-    session::ToolRequest request;
-    request.set_query_history(query.SerializeAsString());
-    auto response = cluster.ask(std::move(request));
-    if (!response)
-      return response.error();
-    history::Answer page;
-    if (!response->has_history() || !page.ParseFromString(response->history()))
-      return fail(errc::malformed_message, "the master has sent no history");
-    left -= page.events_size() + page.usage_size();
-    if (auto failed = take(page); failed || page.next().empty())
-      return failed;
-    query.set_after(page.next());
-  }
-  return {};
-}
-
 result<history::Answer> ask_history(cluster_client& cluster,
                                     history::Query query) {
   history::Answer all;
@@ -82,7 +59,8 @@ result<history::Answer> ask_history(cluster_client& cluster,
     all.MergeFrom(page);
     return status{};
   };
-  if (auto failed = read_history_pages(cluster, std::move(query), join))
+  if (auto failed
+      = read_history_pages(calls_of(cluster), std::move(query), join))
     return failed;
   return all;
 }

@@ -2,19 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/planning_access.hpp"
 
 #include "agora/history/queries.pb.h"
 
 namespace agora {
 
-/// It ends the reading early if it clears the page's `next`.
-using history_page_handler = std::function<status(history::Answer&)>;
-
-/// Passes pages to `take` until they have had `query.limit` items, the last has
-/// come, or `take` fails.
-status read_history_pages(cluster_client& cluster, history::Query query,
-                          const history_page_handler& take);
+using planning::read_history_pages;
 
 /// Joins those pages, for a short answer.
 result<history::Answer> ask_history(cluster_client& cluster,

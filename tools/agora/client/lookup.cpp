@@ -7,7 +7,7 @@
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/output/framework_views.hpp"
-#include "tools/agora/output/short_id.hpp"
+#include "runtime/base/short_id.hpp"
 #include "tools/agora/client/history_client.hpp"
 
 #include <limits>
@@ -135,17 +135,6 @@ result<session::FrameworkList> living_frameworks(cluster_client& cluster) {
   return std::move(*answer->mutable_frameworks());
 }
 
-result<session::FrameworkSummary>
-find_managed(const session::FrameworkList& all, const std::string& path,
-             const std::string& kind) {
-  for (const auto& one : all.frameworks())
-    if (one.has_lineage() && one.lineage().path() == path
-        && one.state() != "ended")
-      return one;
-  return fail(errc::not_found, "there is no " + kind + " \"" + path
-                                 + "\"; `agora frameworks --tree` lists them");
-}
-
 result<session::FrameworkSummary> find_tenant(cluster_client& cluster,
                                               const std::string& path) {
   auto all = living_frameworks(cluster);
@@ -167,25 +156,7 @@ result<session::StateList> framework_state(cluster_client& cluster,
 
 result<session::AgentSummary> find_agent(cluster_client& cluster,
                                          const std::string& text) {
-  session::ToolRequest request;
-  request.mutable_get_agents()->set_gone(true);
-  auto answer = cluster.ask(std::move(request));
-  if (!answer)
-    return answer.error();
-  const auto& agents = answer->agents().agents();
-  std::vector<std::string> ids;
-  for (const auto& agent : agents)
-    ids.push_back(agent.info().id().value());
-  auto found = find_id(text, ids, "agent");
-  auto is_on_host = [&](const session::AgentSummary& agent) {
-    return agent.info().hostname() == text && agent.state() != "gone";
-  };
-  if (!found && code_of(found.error()) == errc::not_found
-      && std::ranges::count_if(agents, is_on_host) == 1)
-    return *std::ranges::find_if(agents, is_on_host);
-  if (!found)
-    return found.error();
-  return agents[static_cast<int>(*found)];
+  return planning::find_agent(calls_of(cluster), text);
 }
 
 result<session::TaskSummary> find_task(cluster_client& cluster,

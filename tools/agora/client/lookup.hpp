@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/base/result.hpp"
-#include "tools/agora/client/cluster_client.hpp"
+#include "tools/agora/client/planning_access.hpp"
 
 #include <string>
 
@@ -22,13 +22,9 @@ find_framework(cluster_client& cluster, const std::string& text,
 /// All frameworks that have not ended. Fails: errc::unreachable.
 result<session::FrameworkList> living_frameworks(cluster_client& cluster);
 
-/// The managed framework with this path. Fails: errc::not_found.
-/// @param kind What the message calls it.
-result<session::FrameworkSummary>
-find_managed(const session::FrameworkList& all, const std::string& path,
-             const std::string& kind);
+using planning::find_managed;
 
-/// The same, in a list that it asks for.
+/// The tenant with this path. Fails: errc::not_found.
 result<session::FrameworkSummary> find_tenant(cluster_client& cluster,
                                               const std::string& path);
 

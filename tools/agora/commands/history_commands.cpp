@@ -122,9 +122,9 @@ status print_history_pages(cluster_client& cluster,
     }
     return write_output(printer.add(std::move(*made)));
   };
-  auto failed = read_history_pages(cluster, query, take);
+  auto failed = read_history_pages(calls_of(cluster), query, take);
   if (!failed && is_group)
-    failed = read_history_pages(cluster, query, take);
+    failed = read_history_pages(calls_of(cluster), query, take);
   failed = failed ? failed : write_output(printer.finish());
   if (!failed && is_brief)
     std::fprintf(stderr, "agora: --all adds routine events%s\n",

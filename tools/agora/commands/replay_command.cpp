@@ -79,7 +79,7 @@ result<recorded_period> read_period(cluster_client& cluster,
     coverage = history::make_report(asked, page);
     return coverage ? status{} : coverage.error();
   };
-  if (auto failed = read_history_pages(cluster, query, take))
+  if (auto failed = read_history_pages(calls_of(cluster), query, take))
     return failed;
   if (!(*coverage)["next"].text().empty())
     return fail(errc::limit_reached,

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/base/human_amounts.hpp"
+
 #include "agora/v1/resources.pb.h"
 
 #include <chrono>
@@ -23,12 +25,6 @@ std::string human_age(int64_t then_ns, int64_t now_ns);
 
 /// "2026-11-22 13:04:05Z", or "-" for zero.
 std::string human_time(int64_t ns);
-
-/// MiB, as resources count memory and disk: "512 MiB", "1.5 GiB".
-std::string human_mib(double mib);
-
-/// "0.5", "2", "1,500" never: at most three decimals, no zeros at the end.
-std::string human_number(double value);
 
 using resource_list = google::protobuf::RepeatedPtrField<v1::Resource>;
 

@@ -37,6 +37,14 @@ Move: {extends: [InstancePlace], keys: {state: text, reason: text}}
 Moves:
   keys:
     services: [{keys: {id: text, obstacle: text, placement: object, instances: [InstancePlace], move: Move}}]
+PlannedMove:
+  keys: {instance: text, from_agent: text, from_host: text, to_agent: text, to_host: text}
+  required: [instance, to_agent]
+MovePlan:
+  keys: {id: text, moves: [PlannedMove], is_partial: flag}
+  answers: {planned_at: total, done: count, failure: text, is_cancelled: flag, starts: count, on_target_before: count}
+  required: [id]
+MovePlans: {keys: {apps: [MovePlan]}}
 Step: {keys: {actions: [Action]}, required: [actions]}
 Action:
   keys: {action: text, app: text, pod: text, readinessCheckResults: [ReadinessResult]}

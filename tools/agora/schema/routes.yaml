@@ -186,6 +186,12 @@ routes:
     GET /agora/moves: {name: listMoves, does: Lists the places and moves of all replicated services, 200: Moves}
     GET /agora/moves/{id}: {name: getMoves, does: "Lists the places and moves of an app, a pod or a group", 200: Moves}
     POST /agora/moves/{id}: {name: moveInstance, does: Replaces an instance by one on a given agent, body: InstancePlace, 200: Move}
+    GET /agora/rebalance: {name: listRebalances, does: Lists the latest plan of moves of each service, 200: MovePlans}
+    POST /agora/rebalance: {name: startRebalances, does: Stores plans of moves and carries them out, body: MovePlans, 200: MovePlans}
+    DELETE /agora/rebalance: {name: cancelRebalances, does: Starts no further move of any plan, 200: MovePlans}
+    GET /agora/rebalance/{id}: {name: getRebalance, does: "Lists the latest plans of an app, a pod or a group", 200: MovePlans}
+    POST /agora/rebalance/{id}: {name: startRebalance, does: "Stores the plans of an app, a pod or a group, and carries them out", body: MovePlans, 200: MovePlans}
+    DELETE /agora/rebalance/{id}: {name: cancelRebalance, does: "Starts no further move of an app, a pod or a group", 200: MovePlans}
     GET /agora/deleted: {name: listDeleted, does: Lists the services that can be restored, 200: {keys: {deleted: [Volumes]}}}
     POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, force, dryRun, rollbackAfter, embed], 200: Change}
 

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/api/object_change.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/planning/volumes/target_planner.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/reservations.hpp"
@@ -101,15 +102,6 @@ named_volumes_in(const session::VolumeList& list, const std::string& role) {
                    std::vector(one.users().begin(), one.users().end())};
   }
   return found;
-}
-
-v1::Offer place_of_agent(const session::AgentSummary& agent) {
-  auto place = placement_rules::bare_offer(agent.info());
-  const auto& support = agent.isolation();
-  place.mutable_features()->set_architecture(support.architecture());
-  place.mutable_features()->set_cgroups(
-    support.has_cgroups() ? support.cgroups() : "none");
-  return place;
 }
 
 session::ToolRequest volume_request(const named_volume& volume,

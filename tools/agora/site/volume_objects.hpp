@@ -29,9 +29,6 @@ struct named_volume {
 std::map<std::string, named_volume>
 named_volumes_in(const session::VolumeList& list, const std::string& role);
 
-/// An offer with what constraints read of the agent.
-v1::Offer place_of_agent(const session::AgentSummary& agent);
-
 /// Creates, resizes or, with the size 0, destroys it in one entry of the log.
 /// A repeated request fails, and changes nothing.
 session::ToolRequest volume_request(const named_volume& volume,

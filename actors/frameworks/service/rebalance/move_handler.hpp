@@ -22,7 +22,7 @@ struct instance_move {
   std::string failure = {};
 };
 
-/// Moves one instance of a service at a time, for `agora rebalance`. The
+/// Moves one instance of a service at a time, for a rebalance. The
 /// instance is marked as leaving, so the planners replace it as in a drain.
 /// Unlike a drain, a move is given up at the first trouble.
 ///

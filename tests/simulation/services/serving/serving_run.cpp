@@ -3,6 +3,7 @@
 #include "tests/simulation/services/serving/serving_run.hpp"
 
 #include "actors/scheduler/managed_scheduler.hpp"
+#include "runtime/json/json_codec.hpp"
 #include "runtime/resources/attributes.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "tests/simulation/services/await.hpp"
@@ -10,6 +11,8 @@
 #include "tests/simulation/services/serving/load_checker.hpp"
 #include "tests/simulation/services/serving/saving_episodes.hpp"
 #include "tests/simulation/services/serving/serving_faults.hpp"
+
+#include "agora/service/rebalance.pb.h"
 
 #include <algorithm>
 #include <array>
@@ -193,24 +196,32 @@ private:
   }
 
   /// A fault meets the moves of a rebalance, which may cost no capacity.
-  /// @returns how many were started.
+  /// @returns how many plans were stored.
   uint64_t play_moves() {
     auto& api = schedulers_.service_of(tenant_);
-    auto path = "/agora/moves" + served_app{app_kind::plain}.id();
+    auto id = served_app{app_kind::plain}.id();
     auto started = std::make_shared<uint64_t>();
-    auto move = [&api, path, started](const http_response& listed) {
+    auto move = [&api, id, started](const http_response& listed) {
       auto answer = parse_json(listed.body);
       if (listed.status != 200 || !answer)
         return;
-      auto places = (*answer)["services"].items().at(0)["instances"].items();
-      places.at(0).set("agentId", places.back()["agentId"]);
-      api.request({"POST", path, {}, to_json(places.at(0)), {}},
+      const auto& places
+        = (*answer)["services"].items().at(0)["instances"].items();
+      service::MovePlans plans;
+      plans.add_apps()->set_id(id);
+      // The first two instances go to the agents of the last two.
+      for (size_t i = 0; i < std::min<size_t>(2, places.size()); ++i) {
+        auto& one = *plans.mutable_apps(0)->add_moves();
+        one.set_instance(places[i]["instance"].text());
+        one.set_to_agent(places[places.size() - 1 - i]["agentId"].text());
+      }
+      api.request({"POST", "/agora/rebalance", {}, to_json(plans), {}},
                   [started](const http_response& response) {
                     *started += response.status == 200 ? 1 : 0;
                   });
     };
     clients_.promises.at(app_kind::plain).kept.clear();
-    api.request({"GET", path, {}, {}, {}}, move);
+    api.request({"GET", "/agora/moves" + id, {}, {}, {}}, move);
     sim_.run(sim_.now() + random_.between(100ms, 8s));
     faults_.play_one();
     settle();

@@ -38,6 +38,7 @@ agora_test(actors_service_test
           agora::tools_agora_site agora::tools_agora_views
           agora::actors_frameworks_service_api)
 target_compile_definitions(actors_service_test PRIVATE
+  AGORA_RELEASE_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/releases"
   AGORA_SERVICE_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/service/scenarios")
 
 agora_test(actors_service_network_test

@@ -8,16 +8,10 @@ agora_test(tools_agora_test
           log_views_test.cpp short_id_test.cpp
           table_test.cpp views_test.cpp
   DEPENDS agora::tools_agora_views)
-agora_test(tools_agora_drill_test
-  SOURCES drill_test.cpp rebalance_test.cpp
-  DEPENDS agora::tools_agora_drill)
-agora_test(tools_agora_advice_test
-  SOURCES size_planner_test.cpp
-  DEPENDS agora::tools_agora_advice)
 agora_test(tools_agora_volumes_test
-  SOURCES named_volumes_test.cpp volume_users_test.cpp
+  SOURCES named_volumes_test.cpp
   DEPENDS agora::tools_agora_site agora::actors_master_decisions
-          agora::actors_allocator agora::tools_agora_volume_users)
+          agora::actors_allocator)
 agora_test(tools_agora_translation_test
   SOURCES compose_translation_test.cpp
   DEPENDS agora::tools_agora_compose_translation)

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agora/output/short_id.hpp"
+#include "runtime/base/short_id.hpp"
 
 #include <gtest/gtest.h>
 

@@ -32,12 +32,6 @@ std::string freed_phrase(double amount, std::string (*text)(double)) {
 
 } // namespace
 
-task_size advice_row::freed() const {
-  auto cpus = (advice.present.cpus - advice.advised.cpus) * instances;
-  return {std::round(cpus * 1000) / 1000,
-          (advice.present.mem - advice.advised.mem) * instances};
-}
-
 json_value advice_as_json(const advice_row& row) {
   return json_object{{"id", row.id},
                      {"kind", row.is_job ? "job" : "app"},

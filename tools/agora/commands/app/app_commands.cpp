@@ -118,6 +118,8 @@ void add_app_commands(command& line, command& explain,
           "Spreads replicas again, such as after a machine has returned.");
   rebalance.argument("ID", app.id, "only this app, pod or group", false);
   rebalance.flag("--dry-run", app.dry_run, "show the moves, and make none");
+  rebalance.flag("--cancel", app.cancel,
+                 "let the running moves finish, and start no further one");
   auto& wipe = of_app(
     add(apps, "wipe", wipe_instance,
         "Replaces a resident instance, and destroys its volumes for good."));

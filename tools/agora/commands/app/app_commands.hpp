@@ -31,6 +31,7 @@ struct app_settings {
 
   bool force = false;
   bool dry_run = false;
+  bool cancel = false;
   bool pull = false;
   bool prune = false;
   bool stopped = false;

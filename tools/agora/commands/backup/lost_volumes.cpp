@@ -161,7 +161,8 @@ result<bool> recreate_lost_volumes(job_invocation& call,
   if (listed && listed->lost().empty())
     return false;
   const auto& role = needed.role();
-  auto site = listed ? load_targets(call.tool, masters, role) : listed.error();
+  auto site = listed ? load_targets(access_of(call.tool, masters), role)
+                     : listed.error();
   if (!site)
     return site.error();
   auto ids = volumes_beside(needed, *site);

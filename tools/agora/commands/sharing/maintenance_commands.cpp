@@ -80,7 +80,7 @@ tool_exit start_moves(const tool_settings& tool, cluster_client& masters,
   volume::SetTransfer change;
   *change.mutable_drain() = drain.set_maintenance();
   const auto& agent = change.drain().agent_id().value();
-  auto planner = load_targets(tool, masters, "", agent);
+  auto planner = load_targets(access_of(tool, masters), "", agent);
   if (auto bad
       = planner ? planner->narrow_drain(agent, change) : planner.error())
     return report(bad);

@@ -3,11 +3,8 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/json/json_codec.hpp"
-#include "runtime/resources/named_volumes.hpp"
-#include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
-#include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/sharing/sharing_commands.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/commands/volume/volume_transfers.hpp"
@@ -56,56 +53,14 @@ std::string external_volume_table(const volume::ExternalVolumeList& list,
   return rows.empty() ? "" : "\n" + rows.render(colour);
 }
 
-/// Roles and persistence ids.
-using volume_choice = std::set<std::pair<std::string, std::string>>;
-
-/// The volumes that `what.volume` names; of an app, one for each instance.
-result<volume_choice> find_meant(const tool_settings& tool,
-                                 cluster_client& masters,
-                                 const sharing_settings& what) {
-  auto tenant = tool.tenant.empty() ? session::FrameworkSummary{}
-                                    : find_tenant(masters, tool.tenant);
-  auto list = tenant ? list_volumes(masters) : tenant.error();
-  if (!list)
-    return list.error();
-  auto path = what.volume.starts_with('/') ? what.volume : "/" + what.volume;
-  volume_choice found;
-  for (const auto& one : list->volumes())
-    if (volume_id(one) == persistence_id_of(path)
-        && (what.role.empty() || what.role == role_of(one))
-        && (tool.tenant.empty()
-            || std::ranges::count(roles_of(tenant->info()), role_of(one)) > 0))
-      found.emplace(role_of(one), volume_id(one));
-  if (!found.empty())
-    return found;
-  auto answer = services_client{tool, ""}.get("/agora/volume-users");
-  if (!answer)
-    return answer.error();
-  for (const auto& user : (*answer)["users"].items())
-    if (user["id"].text() == path && !user["volumes"].items().empty()
-        && (what.role.empty() || what.role == user["role"].text()))
-      found.emplace(user["role"].text(), user["volumes"].items()[0].text());
-  return found;
-}
-
 tool_exit cancel_move(const tool_settings& tool, cluster_client& masters,
-                      const std::string& role, const std::string& id) {
-  auto list = list_transfers(masters);
-  if (!list)
-    return report(list.error());
-  for (const auto& one : list->transfers())
-    for (const auto& part : one.transfer().from()) {
-      if (one.transfer().phase() >= cluster::Transfer::UNDOING
-          || one.transfer().role() != role
-          || part.disk().persistence().id() != id)
-        continue;
-      if (auto bad = cancel_transfer(masters, one.transfer().id()))
-        return report(bad);
-      return tool.json() ? print_json(one.transfer())
-                         : print_text(printable(volumes_text(one.transfer()))
-                                      + " stays as it was\n");
-    }
-  return report(fail(errc::not_found, "volume " + id + " is not moving"));
+                      const planning::MoveRequest& asked) {
+  auto open = find_open_move(access_of(tool, masters), asked);
+  if (auto bad = open ? cancel_transfer(masters, open->id()) : open.error())
+    return report(bad);
+  return tool.json()
+           ? print_json(*open)
+           : print_text(printable(volumes_text(*open)) + " stays as it was\n");
 }
 
 } // namespace
@@ -145,24 +100,16 @@ tool_exit move_volume(const tool_settings& tool, const sharing_settings& what) {
     return report(
       fail(errc::invalid_config, "--cancel takes neither --to nor --dry-run"));
   cluster_client masters{tool.masters, tool.timeout};
-  auto meant = find_meant(tool, masters, what);
-  if (!meant)
-    return report(meant.error());
-  if (meant->size() != 1)
-    return report(fail(
-      meant->empty() ? errc::not_found : errc::conflict,
-      what.volume
-        + (meant->empty() ? " is no local volume, and no app that has one"
-                          : " has several instances or roles; name one ID of "
-                            "`agora volumes`, and its --role")));
-  const auto& [role, id] = *meant->begin();
+  planning::MoveRequest asked;
+  asked.set_volume(what.volume);
+  asked.set_role(what.role);
+  asked.set_tenant(tool.tenant);
   if (what.cancel)
-    return cancel_move(tool, masters, role, id);
-  volume::SetTransfer::Wanted wanted;
-  wanted.set_role(role);
-  wanted.add_volumes(id);
+    return cancel_move(tool, masters, asked);
+  auto wanted = find_volume(access_of(tool, masters), asked);
   auto started
-    = start_transfer(tool, masters, wanted, what.agent, what.dry_run);
+    = wanted ? start_transfer(tool, masters, *wanted, what.agent, what.dry_run)
+             : wanted.error();
   if (!started)
     return report(started.error());
   if (!what.dry_run)

@@ -3,10 +3,11 @@
 #include "tools/agora/commands/volume/volume_requests.hpp"
 
 #include "actors/frameworks/service/model/instance_id.hpp"
+#include "actors/planning/volumes/move_requests.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resource_operations.hpp"
-#include "tools/agora/commands/volume/target_planner.hpp"
+#include "tools/agora/client/planning_access.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -37,12 +38,7 @@ bool has_volume_changed(cluster_client& masters,
 } // namespace
 
 result<session::VolumeList> list_volumes(cluster_client& masters) {
-  session::ToolRequest request;
-  request.mutable_get_volumes();
-  auto answer = masters.ask(request);
-  if (!answer)
-    return answer.error();
-  return std::move(*answer->mutable_volumes());
+  return planning::list_volumes(calls_of(masters));
 }
 
 status change_named_volume(cluster_client& masters,

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agora/client/cluster_client.hpp"
-#include "tools/agora/commands/volume/target_planner.hpp"
+#include "actors/planning/volumes/move_requests.hpp"
+#include "tools/agora/client/planning_access.hpp"
 #include "tools/agora/output/console.hpp"
 
 #include "agora/volume/transfers.pb.h"
@@ -12,21 +12,15 @@
 
 namespace agora {
 
-/// Has the leader start or cancel transfers.
-/// @returns those that it has started, or would start.
-result<volume::TransferList> set_transfer(cluster_client& masters,
-                                          const volume::SetTransfer& change,
-                                          bool dry_run = false);
+inline result<volume::TransferList>
+set_transfer(cluster_client& masters, const volume::SetTransfer& change,
+             bool dry_run = false) {
+  return planning::set_transfer(calls_of(masters), change, dry_run);
+}
 
-/// The open ones, and the last that have ended.
-result<volume::TransferList> list_transfers(cluster_client& masters);
-
-/// Asks the master and the service schedulers for what a planner needs.
-/// It asks the schedulers of `role`, and of the volumes on `agent`.
-result<target_planner> load_targets(const tool_settings& tool,
-                                    cluster_client& masters,
-                                    const std::string& role,
-                                    const std::string& agent = {});
+inline result<volume::TransferList> list_transfers(cluster_client& masters) {
+  return planning::list_transfers(calls_of(masters));
+}
 
 /// The persistence ids of its volumes, for people.
 std::string volumes_text(const cluster::Transfer& transfer);

@@ -121,6 +121,9 @@ std::string explain_restore(const api_call& call, const std::string& id);
 // move_routes.cpp
 http_response list_moves(api_call& call);
 http_response move_instance(api_call& call);
+http_response get_rebalance(api_call& call);
+http_response start_rebalance(api_call& call);
+http_response cancel_rebalance(api_call& call);
 
 // volume_routes.cpp
 http_response list_volume_users(api_call& call);
