@@ -14,7 +14,7 @@ namespace agora::planning {
 
 result<json_value> scheduler_link::get(const std::string& path) const {
   auto body = send({"GET", path, {}, {}, {}});
-  return body ? parse_json(*body, {1024, SIZE_MAX}) : body.error();
+  return body ? parse_json(*body, {1024, values_limit}) : body.error();
 }
 
 status scheduler_link::read(const char* method, const std::string& path,
@@ -26,6 +26,13 @@ status scheduler_link::read(const char* method, const std::string& path,
                    std::move(body),
                    {}});
   return got ? from_json(*got, answer, {.bytes = got->size()}) : got.error();
+}
+
+status cluster_access::check_deadline() const {
+  if (std::chrono::steady_clock::now() < deadline)
+    return {};
+  return fail(errc::limit_reached, "this takes too long for a master; name a "
+                                   "smaller group, or use the admin tool");
 }
 
 bool lacks_route(const status& error) {

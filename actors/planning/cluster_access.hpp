@@ -9,6 +9,7 @@
 #include "agora/history/queries.pb.h"
 #include "agora/session/tool.pb.h"
 
+#include <chrono>
 #include <functional>
 
 namespace agora::planning {
@@ -22,6 +23,8 @@ struct scheduler_link {
   /// Sends a request whose target is a path, and returns the body of a 2xx.
   /// A change must be idempotent, because it may be sent twice.
   std::function<result<std::string>(const http_request&)> send;
+  /// Of one JSON answer.
+  size_t values_limit = SIZE_MAX;
 
   [[nodiscard]] result<json_value> get(const std::string& path) const;
 
@@ -39,6 +42,12 @@ struct cluster_access {
   std::function<scheduler_link(const session::FrameworkSummary&)> scheduler_of;
   /// The scheduler that the request's `tenant` and `services` name.
   scheduler_link apps;
+  /// Work that grows with the cluster fails from then on.
+  std::chrono::steady_clock::time_point deadline
+    = std::chrono::steady_clock::time_point::max();
+
+  /// Fails: errc::limit_reached.
+  [[nodiscard]] status check_deadline() const;
 };
 
 /// Whether a scheduler has failed because its release lacks the route.

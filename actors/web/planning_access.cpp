@@ -19,6 +19,7 @@ namespace {
 constexpr std::chrono::seconds planning_timeout{10};
 constexpr std::chrono::seconds planning_answer_timeout{5};
 constexpr size_t planning_answer_bytes = size_t{32} << 20;
+constexpr size_t planning_values_limit = 2'000'000;
 constexpr size_t planning_bytes_limit = size_t{64} << 20;
 
 /// What the links of one request share.
@@ -201,15 +202,20 @@ planning::cluster_access access_for(master_reader& reader,
     return ask_for_plan(*own, std::move(request));
   };
   auto link_to = [own](const session::FrameworkSummary& framework) {
-    return planning::scheduler_link{scheduler_sender{own, [framework] {
-                                                       return framework;
-                                                     }}};
+    auto find = [framework] {
+      return framework;
+    };
+    return planning::scheduler_link{scheduler_sender{own, find},
+                                    planning_values_limit};
   };
   auto find_apps = [=]() -> result<session::FrameworkSummary> {
     auto all = planning::list_frameworks(ask);
     return all ? choose_scheduler(*all, own->who) : all.error();
   };
-  return {ask, link_to, {scheduler_sender{own, find_apps}}};
+  return {ask,
+          link_to,
+          {scheduler_sender{own, find_apps}, planning_values_limit},
+          own->deadline};
 }
 
 } // namespace agora::web

@@ -68,7 +68,8 @@ rebalance_planner::agent_room* rebalance_planner::better_than(
 
 std::vector<planned_move>
 rebalance_planner::plan(const v1::Demand& demand,
-                        const std::map<std::string, std::string>& instances) {
+                        const std::map<std::string, std::string>& instances,
+                        size_t moves_limit) {
   const placement_rules::constraint_matcher rules{demand};
   auto shape = amount_of(demand.resources());
   std::map<std::string, placement_rules::task_place> places;
@@ -114,7 +115,7 @@ rebalance_planner::plan(const v1::Demand& demand,
     }
     return false;
   };
-  while (move_most_crowded())
+  while (moves.size() < moves_limit && move_most_crowded())
     continue;
   return moves;
 }

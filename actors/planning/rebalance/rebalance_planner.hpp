@@ -31,7 +31,8 @@ public:
   /// @param instances Their agents, by their ids.
   std::vector<planned_move>
   plan(const v1::Demand& demand,
-       const std::map<std::string, std::string>& instances);
+       const std::map<std::string, std::string>& instances,
+       size_t moves_limit = SIZE_MAX);
 
   const std::string& host_of(const std::string& agent) const {
     return agents_.at(agent).place.hostname();

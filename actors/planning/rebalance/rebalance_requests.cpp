@@ -58,19 +58,21 @@ status plan_app(rebalance_planner& planner, const json_value& app,
   v1::Demand demand;
   if (auto bad = from_json(to_json(app["placement"]), demand))
     return bad;
-  for (const auto& one : planner.plan(demand, agents_by_instance(app))) {
+  constexpr size_t moves_limit = 100;
+  for (const auto& one :
+       planner.plan(demand, agents_by_instance(app), moves_limit + 1)) {
     auto& move = *plan.add_moves();
     move.set_instance(one.instance);
     move.set_from_agent(one.from);
     move.set_from_host(planner.host_of(one.from));
     move.set_to_agent(one.to);
     move.set_to_host(planner.host_of(one.to));
-    if (plan.ByteSizeLong() > service::move_plan_bytes_limit) {
-      plan.mutable_moves()->RemoveLast();
-      plan.mutable_moves()->RemoveLast();
-      plan.set_is_partial(true);
-      break;
-    }
+  }
+  while (static_cast<size_t>(plan.moves_size()) > moves_limit
+         || (!plan.moves().empty()
+             && plan.ByteSizeLong() > service::move_plan_bytes_limit)) {
+    plan.mutable_moves()->RemoveLast();
+    plan.set_is_partial(true);
   }
   return {};
 }
@@ -116,6 +118,8 @@ result<MovePlans> plan_rebalance(const cluster_access& cluster,
       *all.add_apps() = *plan;
     else if (auto bad = plan_app(planner, app, *all.add_apps()))
       return bad;
+    else if (auto late = cluster.check_deadline())
+      return late;
   return all;
 }
 

@@ -78,7 +78,7 @@ size_survey::read_evidence(history::Query query) {
       if (const auto& name = query.has_job() ? row.job() : row.app();
           covers(name))
         all[{row.framework_id(), name}].add(row);
-    return {};
+    return cluster.check_deadline();
   };
   if (auto failed = read_history_pages(cluster.ask, query, take))
     return failed;

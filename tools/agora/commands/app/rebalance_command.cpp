@@ -47,6 +47,25 @@ run_rebalance(const planning::cluster_access& cluster, const app_settings& app,
   return bad ? bad : plans;
 }
 
+/// Rebalances each app again whose moves did not fit into one plan.
+status complete_rebalance(const planning::cluster_access& cluster,
+                          const app_settings& app, service::MovePlans& plans) {
+  constexpr int rounds_limit = 1'000;
+  for (auto& plan : *plans.mutable_apps())
+    for (int rounds = 0;
+         plan.is_partial() && !plan.has_failure() && rounds < rounds_limit;
+         ++rounds) {
+      auto more = run_rebalance(cluster, app, plan.id());
+      if (!more || more->apps().empty())
+        return more ? status{} : more.error();
+      auto done = plan.done() + more->apps(0).done();
+      plan.clear_is_partial();
+      plan.MergeFrom(more->apps(0));
+      plan.set_done(done);
+    }
+  return {};
+}
+
 json_value rebalance_as_json(const planning::Rebalance& all) {
   auto move = [](const planning::Rebalance::Move& one) {
     return json_object{{"id", one.id()},
@@ -93,9 +112,13 @@ tool_exit rebalance_apps(const tool_settings& tool, const app_settings& app) {
   // The scheduler says that a malformed id does not exist.
   auto id = app.id.starts_with('/') ? app.id : "/" + app.id;
   cluster_client masters{tool.masters, tool.timeout};
-  auto plans = run_rebalance(access_of(tool, masters, app.services), app, id);
+  auto cluster = access_of(tool, masters, app.services);
+  auto plans = run_rebalance(cluster, app, id);
   if (!plans)
     return report(plans.error());
+  if (!app.cancel && !app.dry_run)
+    if (auto bad = complete_rebalance(cluster, app, *plans))
+      return report(bad);
   if (app.cancel && plans->apps().empty())
     return report(fail(errc::not_found, id + " is not being rebalanced"));
   auto found = planning::describe_rebalance(*plans, id);
