@@ -146,6 +146,9 @@ struct agent_options {
   output_settings output = {};
   /// What it tells the masters about its host.
   session::IsolationSupport isolation = {};
+
+  /// As in AttachAgent; empty for none.
+  std::string machine_name = {};
   /// Null without security.
   std::shared_ptr<access_guard> guard = {};
   /// With a guard: signs the tokens of executors.

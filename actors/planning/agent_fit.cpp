@@ -15,6 +15,14 @@ resources amount_of(const wire_resources& list) {
   return read ? std::move(*read) : resources{};
 }
 
+bool is_on_machine(const session::AgentSummary& agent,
+                   const std::string& name) {
+  const auto& own = agent.machine_name();
+  return name == agent.info().hostname()
+         || (!name.empty()
+             && (name == own || name == own.substr(0, own.find('.'))));
+}
+
 v1::Offer place_of(const session::AgentSummary& agent) {
   auto place = placement_rules::bare_offer(agent.info());
   *place.mutable_agent_id() = agent.info().id();

@@ -14,6 +14,9 @@ namespace agora::drill {
 /// Empty if the list is malformed.
 resources amount_of(const wire_resources& list);
 
+/// Whether `name` is its advertised host, or its machine's full or short name.
+bool is_on_machine(const session::AgentSummary& agent, const std::string& name);
+
 /// An offer without resources, for constraints.
 v1::Offer place_of(const session::AgentSummary& agent);
 

@@ -3,6 +3,7 @@
 #include "actors/planning/cluster_access.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
+#include "actors/planning/agent_fit.hpp"
 #include "runtime/base/short_id.hpp"
 #include "runtime/contract/codes.hpp"
 #include "runtime/contract/older_wording.hpp"
@@ -79,7 +80,7 @@ result<session::AgentSummary> find_agent(const master_call& ask,
     ids.push_back(agent.info().id().value());
   auto found = find_id(text, ids, "agent");
   auto is_on_host = [&](const session::AgentSummary& agent) {
-    return agent.info().hostname() == text && agent.state() != "gone";
+    return drill::is_on_machine(agent, text) && agent.state() != "gone";
   };
   if (!found && code_of(found.error()) == errc::not_found
       && std::ranges::count_if(agents, is_on_host) == 1)

@@ -3,6 +3,7 @@
 """Drills in a secure cluster with two zones and two tenants."""
 
 import json
+import socket
 
 from cluster import eventually, request
 from two_tenants import TwoTenantsTest
@@ -90,6 +91,8 @@ class DrillTest(TwoTenantsTest):
         lost = self.plan("drill", {"lose": [host]})
         self.assertEqual(len(lost["lost_agents"]), 2)
         self.assertIn("the masters lose their quorum", str(lost["problems"]))
+        by_name = self.plan("drill", {"lose": [socket.gethostname()]})
+        self.assertEqual(by_name["lost_agents"], lost["lost_agents"])
         quota = {"role": "alpha", "limits": {"cpus": 8}}
         self.assertTrue(self.plan("drill", {"quota": quota})["passes"])
         zones = str(self.plan("zone-drill"))

@@ -43,6 +43,8 @@
 #include <mutex>
 #include <unistd.h>
 
+#include <sys/utsname.h>
+
 namespace agora {
 
 namespace {
@@ -136,6 +138,8 @@ result<agent_options> make_options(const agent_node_settings& settings,
   auto address = settings.common.advertised_at(port);
   options.info.set_hostname(address.host);
   options.info.set_port(address.port);
+  if (utsname machine{}; ::uname(&machine) == 0)
+    options.machine_name = machine.nodename;
   *options.info.mutable_resources() = resources_to_wire(*offered);
   *options.info.mutable_attributes() = std::move(*attributes);
   options.software = full_version("agorad agent");

@@ -130,6 +130,8 @@ session::AttachAgent make_attach(const agent_books& books) {
   attach.set_confines(true);
   *attach.mutable_isolation() = books.options.isolation;
   attach.set_http_port(books.options.http_address.port);
+  if (!books.options.machine_name.empty())
+    attach.set_machine_name(books.options.machine_name);
   attach.set_boot_id(identity.boot_id());
   attach.set_process(books.process_token());
   const auto& freed = books.freed_ports.ports();

@@ -254,6 +254,8 @@ void tool_listings::describe(const agent_record& agent, bool detailed,
     const auto& told = leading_->agents.of(agent.id);
     if (!told.problem.empty())
       one.set_problem(told.problem);
+    if (!told.machine_name.empty())
+      one.set_machine_name(told.machine_name);
     if (told.lending)
       *one.mutable_lending() = *told.lending;
     if (told.isolation && told.isolation->has_mode())

@@ -32,6 +32,8 @@ void agent_book::attach(const agent_id& agent, session_number session,
   made.keeps_volumes = request.keeps_volumes();
   made.changes_volumes = request.changes_volumes();
   made.confines = request.confines();
+  constexpr size_t name_bytes = 255;
+  made.machine_name = request.machine_name().substr(0, name_bytes);
   made.http_port = request.http_port();
   if (request.has_isolation())
     made.isolation = share(request.isolation());

@@ -39,6 +39,8 @@ struct attached_agent {
   bool changes_volumes = false;
   /// Of its HTTP API; 0 if it has none.
   uint32_t http_port = 0;
+  /// Empty if its version does not say.
+  std::string machine_name;
   /// What it can isolate; null if its version cannot.
   std::shared_ptr<const session::IsolationSupport> isolation;
   /// Its last report; null unless it lends.

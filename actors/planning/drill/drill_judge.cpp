@@ -3,6 +3,7 @@
 #include "actors/planning/drill/drill_judge.hpp"
 
 #include "actors/doctor/findings.hpp"
+#include "actors/planning/agent_fit.hpp"
 #include "actors/planning/drill/drill_report.hpp"
 #include "actors/planning/drill/server_losses.hpp"
 #include "runtime/base/short_id.hpp"
@@ -45,7 +46,11 @@ status add_loss(const drill::cluster_copy& cluster, const std::string& text,
                 drill::scenario& what) {
   if (auto at = text.find('='); at != std::string::npos)
     return lose_agents(cluster, text.substr(0, at), text.substr(at + 1), what);
-  if (auto no_host = lose_agents(cluster, "hostname", text, what); !no_host)
+  auto is_machine = false;
+  for (size_t i = 0; i < cluster.agents.size(); ++i)
+    if (drill::is_on_machine(*cluster.agents[i].listed, text))
+      what.is_lost[i] = is_machine = true;
+  if (is_machine)
     return {};
   std::vector<std::string> ids;
   ids.reserve(cluster.agents.size());
