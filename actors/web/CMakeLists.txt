@@ -4,7 +4,7 @@ agora_library(actors/web_routes
   SOURCES api/answer_codec.cpp api/api_document.cpp api/api_routes.cpp
           api/route_binding.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_http_client
-          agora::runtime_json)
+          agora::runtime_json agora::planning_proto)
 target_compile_options(agora_actors_web_routes PRIVATE ${AGORA_COLD_CODE})
 
 agora_library(actors/web ACTORS

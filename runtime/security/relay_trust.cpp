@@ -3,7 +3,7 @@
 #include "runtime/security/relay_trust.hpp"
 
 #include "runtime/http/system_ca_file.hpp"
-#include "runtime/security/app_certificates.hpp"
+#include "runtime/security/master_host.hpp"
 #include "runtime/security/openssl_handles.hpp"
 
 namespace agora {
@@ -61,7 +61,7 @@ status check_relay_certificate(tls_transport& client, const std::string& host) {
   // Agents and tenants' schedulers have certificates of that CA too.
   auto is_private
     = SSL_get_verify_result(client.handle()) == X509_V_OK
-      && subject_part(shown, NID_organizationalUnitName) == app_unit;
+      && subject_part(shown, NID_commonName) == cluster_common_name;
   if (auto verdict = is_private ? X509_V_OK : verify_by_system(client.handle());
       verdict != X509_V_OK)
     return fail(errc::unauthenticated, X509_verify_cert_error_string(verdict));

@@ -97,6 +97,7 @@ class ChangesTest(ApiTest):
                  "invalid_argument"),
                 ("POST tokens", {"level": "KING"}, "malformed_message"),
                 ("POST tokens", "level=ADMIN", "malformed_message"),
+                ("PUT sso/provider", None, "invalid_argument"),
                 ("POST tokens", [], "invalid_argument"),
                 ("PUT roles/a/weight", {"role": "b", "weight": 2},
                  "invalid_argument"),

@@ -207,7 +207,7 @@ void certificate_handler::sign(Record& record) const {
   auto is_name = record.host() == view_.name;
   auto chain = issue_certificate(authority.key().text(), public_key_of(key),
                                  {std::string{is_name ? server_unit : app_unit},
-                                  is_name ? "Agora cluster" : "Agora app",
+                                  is_name ? cluster_common_name : "Agora app",
                                   {record.host()},
                                   context_.wall,
                                   until});

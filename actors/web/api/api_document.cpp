@@ -111,6 +111,7 @@ private:
     else if (!keys.empty())
       made.set("requestBody",
                json_object{
+                 {"required", needs_body(route)},
                  {"content", content(of_type("object")
                                        .set("properties", std::move(keys))
                                        .set("additionalProperties", false))}});

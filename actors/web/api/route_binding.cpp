@@ -86,7 +86,7 @@ status bind_texts(Message& root, const route_parameter& one,
 
 status bind_body(Message& root, const std::vector<route_parameter>& all,
                  const std::string& body) {
-  if (trim_blanks(body).empty())
+  if (body.empty())
     return {};
   auto parsed = parse_json(body);
   if (!parsed)
@@ -178,12 +178,23 @@ std::vector<route_parameter> parameters_of(const api_route& route) {
   return all;
 }
 
+bool needs_body(const api_route& route) {
+  return !route.raw_body.empty()
+         || (route.method() != "POST"
+             && std::ranges::count(parameters_of(route), route_parameter::body,
+                                   &route_parameter::place)
+                  > 0);
+}
+
 result<session::ToolRequest>
 bind_request(const api_route& route, const std::vector<std::string>& captures,
              const http_fields& query, const std::string& body) {
   auto all = parameters_of(route);
   if (auto bad = check_query(route, all, query))
     return bad;
+  // Without their fields, many requests remove what they would set.
+  if (body.empty() && needs_body(route))
+    return fail(errc::invalid_argument, "the body is empty");
   session::ToolRequest request;
   if (field_value(query, "dry_run") == "true")
     request.set_dry_run(true);
@@ -200,9 +211,6 @@ bind_request(const api_route& route, const std::vector<std::string>& captures,
                            ->GetPrototype(type)
                            ->New()};
   AGORA_CHECK(route.preset.empty() || !from_json(route.preset, *root, strict));
-  // Without its value, the request would remove a secret.
-  if (!route.raw_body.empty() && body.empty())
-    return fail(errc::invalid_argument, "the body is empty");
   if (!route.raw_body.empty())
     root->GetReflection()->SetString(
       root.get(), type->FindFieldByName(std::string{route.raw_body}), body);

@@ -28,6 +28,8 @@ const field_type* plain_field(const field_type* field);
 /// Whether the route may be asked with dry_run=true.
 bool has_dry_run(const api_route& route);
 
+bool needs_body(const api_route& route);
+
 /// Makes the row's request. It leaves `after` and `limit` to cut_page if the
 /// route has page_keys.
 /// @param captures The values of the path's parameters.
