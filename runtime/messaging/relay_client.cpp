@@ -8,21 +8,12 @@
 #include "runtime/base/words.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/messaging/first_exchange.hpp"
-#include "runtime/messaging/raw_stream.hpp"
+#include "runtime/messaging/first_reachable.hpp"
+#include "runtime/messaging/loopback_pump.hpp"
 #include "runtime/security/node_connector.hpp"
 #include "runtime/security/relay_trust.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <array>
-#include <csignal>
-#include <cstring>
-#include <netdb.h>
-#include <poll.h>
-#include <thread>
 
 namespace agora::relay {
 
@@ -30,16 +21,16 @@ namespace {
 
 constexpr std::string_view secure_scheme = "https://";
 constexpr std::chrono::seconds connect_timeout{3};
-/// The server waits up to 3 s for the node, twice.
-constexpr std::chrono::seconds answer_timeout{10};
+/// With the connection. The server waits up to 3 s for the node, twice.
+constexpr std::chrono::seconds answer_timeout{12};
 
 struct choice {
   std::vector<node_address> masters;
   /// As the user has named it; without a port if there is none.
   node_address server;
-  /// The one of its addresses that has relayed last. A name stands for all
-  /// servers, and each try of a dead one costs a second.
-  std::string last_host;
+  /// Its numeric addresses. A name stands for all servers, so one that has
+  /// relayed comes first, and one that has failed last.
+  std::vector<std::string> hosts;
 };
 
 struct choice_slot {
@@ -56,11 +47,6 @@ choice_slot& process_choice() {
 choice current() {
   const std::lock_guard guard{process_choice().mutex};
   return process_choice().value;
-}
-
-void remember(std::string host) {
-  const std::lock_guard guard{process_choice().mutex};
-  process_choice().value.last_host = std::move(host);
 }
 
 bool is_url(const node_address& address) {
@@ -89,168 +75,142 @@ result<node_address> parse_url(std::string_view url) {
     std::string{secure_scheme} + text.substr(0, text.rfind(':')), plain->port};
 }
 
-std::string peer_host(const owned_socket& socket) {
-  sockaddr_storage peer{};
-  socklen_t size = sizeof peer;
-  auto* any = reinterpret_cast<sockaddr*>(&peer);
-  std::array<char, NI_MAXHOST> text{};
-  if (::getpeername(socket.get(), any, &size) == 0)
-    ::getnameinfo(any, size, text.data(), text.size(), nullptr, 0,
-                  NI_NUMERICHOST);
-  return text.data();
-}
+/// One connection to the server, up to its first answer.
+class server_call {
+public:
+  server_call() = default;
+  server_call(const server_call&) = delete;
+  server_call& operator=(const server_call&) = delete;
 
-/// A connection to the server, which is verified if it has TLS.
-result<dialed_connection> dial_server(const choice& chosen,
-                                      const credentials_ptr& credentials) {
-  auto server = without_scheme(chosen.server);
-  auto socket
-    = chosen.last_host.empty()
-        ? fail(errc::unreachable, "")
-        : tcp_connect({chosen.last_host, server.port}, connect_timeout / 3);
-  if (!socket)
-    socket = tcp_connect(server, connect_timeout);
-  if (!socket)
-    return socket.error();
-  dialed_connection made{std::move(*socket)};
-  if (!credentials && !is_url(chosen.server))
-    return made;
-  // No CA has this fingerprint, so only those of the machine count.
-  tls_context stranger{"none"};
-  if (auto bad = credentials ? status{} : stranger.update({}))
-    return bad;
-  made.tls = (credentials ? *credentials->tls : stranger).make_client();
-  ask_for_host(*made.tls, server.host);
-  first_exchange first{made, chosen.server, answer_timeout};
-  auto has_tls = first.shake_hands();
-  if (!has_tls)
-    return has_tls.error();
-  if (auto bad = *has_tls ? check_relay_certificate(*made.tls, server.host)
-                          : fail(errc::unauthenticated, "it has no TLS"))
-    return first.failure(errc::unauthenticated,
-                         "is not trusted: " + text_of(bad));
-  return made;
-}
-
-/// Reads the rest of an answer other than 101.
-status read_refusal(const first_exchange& first, std::string answer) {
-  constexpr size_t body_bytes = 4096;
-  auto head = ascii_lower(answer.substr(0, answer.find("\r\n\r\n") + 4));
-  auto words = split_words(head, " \r\n");
-  auto length = std::ranges::find(words, "content-length:");
-  size_t size = 0;
-  if (words.end() - length > 1)
-    read_decimal(length[1], size);
-  while (answer.size() < head.size() + std::min(size, body_bytes)
-         && !first.receive(answer)) {
+  ~server_call() {
+    const std::lock_guard guard{process_choice().mutex};
+    auto& hosts = process_choice().value.hosts = std::move(chosen_.hosts);
+    if (std::erase(hosts, host_) > 0)
+      hosts.insert(has_served_ ? hosts.begin() : hosts.end(), host_);
   }
-  auto body = parse_json(answer.substr(head.size()));
-  auto text = printable(body ? (*body)["message"].text() : "");
-  auto code = words.size() > 1 ? words[1] : "";
-  if (code == "401" || code == "403")
-    return fail(code == "401" ? errc::unauthenticated : errc::permission_denied,
-                text);
-  if (code == "404" && !(body && (*body)["code"].text() == "not_found"))
-    return first.failure(errc::version_mismatch,
-                         "is no master that can relay; an older one needs its "
-                         "own port, 7050");
-  return first.failure(
-    errc::unreachable,
-    "does not relay: "
-      + (text.empty() ? "HTTP status " + printable(code) : text));
-}
 
-/// @returns what the node has said already.
-result<std::string> ask_to_relay(dialed_connection& connection,
-                                 const choice& chosen, const std::string& node,
-                                 const std::string& token) {
-  constexpr size_t head_bytes = size_t{32} << 10;
-  const first_exchange first{connection, chosen.server, answer_timeout};
-  auto server = without_scheme(chosen.server);
-  auto host = to_string(server);
-  auto bad = first.send(
-    "GET " + (route + node) + " HTTP/1.1\r\nHost: "
-    + (server.port == 443 ? host.substr(0, host.rfind(':')) : host)
-    + (token.empty() ? "" : "\r\nAuthorization: Bearer " + token)
-    + "\r\nConnection: Upgrade\r\nUpgrade: " + protocol + "\r\n\r\n");
-  std::string answer;
-  while (!bad && answer.find("\r\n\r\n") == std::string::npos)
-    bad = answer.size() < head_bytes
-            ? first.receive(answer)
-            : first.failure(errc::unreachable, "does not answer in HTTP");
-  if (bad)
-    return bad;
-  if (!answer.starts_with("HTTP/1.1 101 "))
-    return read_refusal(first, answer);
-  return answer.substr(answer.find("\r\n\r\n") + 4);
-}
-
-/// Not socketpair(): libcurl 7.88 calls connect() on a connected socket, and
-/// that succeeds only after a non-blocking connect() by TCP.
-result<std::pair<unique_fd, unique_fd>> make_loopback_pair() {
-  auto listener = tcp_listen("127.0.0.1", 0);
-  auto near = listener
-                ? tcp_connect({"127.0.0.1", listener->port}, connect_timeout)
-                : listener.error();
-  if (!near)
-    return near.error();
-  pollfd arrival{listener->socket.get(), POLLIN, 0};
-  ::poll(&arrival, 1, std::chrono::milliseconds{connect_timeout}.count());
-  std::array<sockaddr_in, 2> ends{};
-  socklen_t size = sizeof(sockaddr_in);
-  ::getsockname(near->get(), reinterpret_cast<sockaddr*>(ends.data()), &size);
-  unique_fd far{::accept4(arrival.fd, reinterpret_cast<sockaddr*>(&ends[1]),
-                          &size, SOCK_CLOEXEC | SOCK_NONBLOCK)};
-  // Another user's process may have dialed that port first.
-  if (!far || std::memcmp(ends.data(), &ends[1], sizeof(sockaddr_in)) != 0)
-    return fail(errc::unreachable, "cannot make a connection on loopback");
-  const int on = 1;
-  ::setsockopt(far.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return std::pair{unique_fd{near->take()}, std::move(far)};
-}
-
-/// A plain socket for the connection, which a thread serves until it ends.
-result<unique_fd> as_socket(dialed_connection connection, std::string unread) {
-  auto ends = make_loopback_pair();
-  if (!ends)
-    return ends.error();
-  raw_stream stream{std::move(connection.socket), std::move(connection.tls),
-                    [](size_t) {
-                      return status{};
-                    },
-                    std::move(unread)};
-  auto serve
-    = [far = std::move(ends->second), own = std::move(stream)]() mutable {
-        // Signals are for the program's own threads.
-        sigset_t all;
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, nullptr);
-        static_cast<void>(own.relay(far.get(), far.get()));
-      };
-  try {
-    std::thread{std::move(serve)}.detach();
-  } catch (const std::system_error& why) {
-    return fail(errc::unreachable, std::string{"no thread: "} + why.what());
+  /// Without `verifies`, any certificate passes.
+  status dial(const credentials_ptr& credentials, bool verifies = true) {
+    if (chosen_.hosts.empty())
+      chosen_.hosts = numeric_hosts_of(server_.host);
+    if (chosen_.hosts.empty())
+      return first_.failure(errc::unreachable, "has no address in DNS");
+    auto reached
+      = connect_to_first(chosen_.hosts, server_.port, connect_timeout);
+    if (!reached)
+      return first_.failure(errc::unreachable,
+                            "does not answer: " + text_of(reached.error()));
+    host_ = reached->host;
+    connection_.socket = std::move(reached->socket);
+    if (!credentials && !is_url(chosen_.server))
+      return {};
+    // No CA has this fingerprint, so only those of the machine count.
+    tls_context stranger{"none"};
+    if (auto bad = credentials ? status{} : stranger.update({}))
+      return bad;
+    connection_.tls
+      = (credentials ? *credentials->tls : stranger).make_client();
+    ask_for_host(*connection_.tls, server_.host);
+    auto has_tls = first_.shake_hands();
+    if (!has_tls)
+      return has_tls.error();
+    auto bad = !*has_tls ? fail(errc::unauthenticated, "it has no TLS")
+               : verifies
+                 ? check_relay_certificate(*connection_.tls, server_.host)
+                 : status{};
+    return bad ? first_.failure(errc::unauthenticated,
+                                "is not trusted: " + text_of(bad))
+               : bad;
   }
-  return std::move(ends->first);
-}
+
+  /// @param headers Each ends with CRLF.
+  /// @returns what follows the head of an answer with the status `wanted`.
+  result<std::string> get(const std::string& path, const std::string& headers,
+                          const std::string& wanted) {
+    constexpr size_t answer_bytes = size_t{256} << 10;
+    auto host = to_string(server_);
+    auto bad = first_.send(
+      "GET " + path + " HTTP/1.1\r\nHost: "
+      + (server_.port == 443 ? host.substr(0, host.rfind(':')) : host) + "\r\n"
+      + headers + "\r\n");
+    std::string answer;
+    while (!bad && !is_whole(answer))
+      bad
+        = answer.size() < answer_bytes
+            ? first_.receive(answer)
+            : first_.failure(errc::unreachable, "does not answer as a master");
+    if (bad)
+      return bad;
+    auto code = answer.substr(answer.find(' ') + 1, wanted.size());
+    answer.erase(0, answer.find(end_of_head) + end_of_head.size());
+    has_served_ = code < "500";
+    if (code != wanted)
+      return refusal(code, answer);
+    return answer;
+  }
+
+  result<unique_fd> take_socket(std::string unread) {
+    has_served_ = true;
+    return as_socket(std::move(connection_), std::move(unread));
+  }
+
+private:
+  static constexpr std::string_view end_of_head = "\r\n\r\n";
+
+  static bool is_whole(const std::string& answer) {
+    auto end = answer.find(end_of_head);
+    auto words = split_words(ascii_lower(answer.substr(0, end)), " \r\n");
+    auto length = std::ranges::find(words, "content-length:");
+    size_t size = 0;
+    if (words.end() - length > 1)
+      read_decimal(length[1], size);
+    return end != std::string::npos
+           && answer.size() - end - end_of_head.size() >= size;
+  }
+
+  status refusal(const std::string& code, const std::string& text) const {
+    auto parsed = parse_json(text);
+    auto body = parsed ? *parsed : json_value{};
+    auto reason = printable(body["message"].text());
+    if (code == "401" || code == "403")
+      return fail(code == "401" ? errc::unauthenticated
+                                : errc::permission_denied,
+                  reason.empty() ? "the server refuses this client" : reason);
+    if (code == "404" && body["code"].is_null())
+      return first_.failure(errc::version_mismatch,
+                            "is no master that can relay; an older one needs "
+                            "its own port, 7050");
+    return first_.failure(
+      errc::unreachable,
+      "says: " + (reason.empty() ? "HTTP status " + printable(code) : reason));
+  }
+
+  choice chosen_ = current();
+  node_address server_ = without_scheme(chosen_.server);
+  std::string host_;
+  bool has_served_ = false;
+  dialed_connection connection_;
+  first_exchange first_{connection_, chosen_.server, answer_timeout};
+};
 
 result<unique_fd> connect_through_server(const std::string& node) {
   // Schedulers name some addresses, and this one goes into a request line.
-  auto chosen = current();
-  auto is_any = node == to_string(chosen.server);
+  auto is_any = node == to_string(current().server);
   if (!is_any && !is_token(node, ".-_:[]", 300))
     return fail(errc::unreachable, quoted_excerpt(node) + " is no address");
-  auto credentials = process_credentials();
-  auto made
-    = credentials ? dial_server(chosen, *credentials) : credentials.error();
-  auto unread = made ? ask_to_relay(*made, chosen, is_any ? "master" : node,
-                                    *credentials ? (*credentials)->token : "")
-                     : made.error();
-  remember(unread ? peer_host(made->socket) : "");
+  auto own = process_credentials();
+  server_call call;
+  if (auto bad = own ? call.dial(*own) : own.error())
+    return bad;
+  auto token = *own ? (*own)->token : "";
+  auto unread
+    = call.get(route + (is_any ? "master" : node),
+               (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n")
+                 + "Connection: Upgrade\r\nUpgrade: " + protocol + "\r\n",
+               "101");
   if (!unread)
     return unread.error();
-  return as_socket(std::move(*made), std::move(*unread));
+  return call.take_socket(std::move(*unread));
 }
 
 } // namespace
@@ -294,12 +254,18 @@ std::string inner_url() {
 }
 
 result<unique_fd> connect_to_server(const std::string& /*ignored*/) {
-  auto credentials = process_credentials();
-  auto made
-    = credentials ? dial_server(current(), *credentials) : credentials.error();
-  if (!made)
-    return made.error();
-  return as_socket(std::move(*made), {});
+  auto own = process_credentials();
+  server_call call;
+  if (auto bad = own ? call.dial(*own) : own.error())
+    return bad;
+  return call.take_socket({});
+}
+
+result<std::string> read_ca(bool verifies) {
+  server_call call;
+  if (auto bad = call.dial(nullptr, verifies))
+    return bad;
+  return call.get("/agora/v1/ca", "", "200");
 }
 
 } // namespace agora::relay

@@ -38,4 +38,8 @@ std::string inner_url();
 /// For http_client_options::connect. It adds the TLS, and verifies the server.
 result<unique_fd> connect_to_server(const std::string& ignored);
 
+/// Asks the server for its cluster's CAs, in PEM format.
+/// @param verifies Whether it needs a certificate that this machine trusts.
+result<std::string> read_ca(bool verifies);
+
 } // namespace agora::relay

@@ -48,9 +48,8 @@ class MatrixTest(ApiTest):
             found[1], "9" if found[1] == "number" else CANARY), path)
         takes_role = any((one["name"], one["in"]) == ("role", "query")
                          for one in operation["parameters"])
-        is_raw = "octet-stream" in str(operation.get("requestBody"))
         return (f"{method} {path}" + f"?role={CANARY}" * takes_role,
-                b"x" if is_raw else None)
+                "{}" if "requestBody" in operation else None)
 
     def test_each_request_of_the_tool_has_a_route_or_is_internal(self):
         text = (ROOT / "proto/agora/session/tool.proto").read_text()

@@ -22,6 +22,7 @@ from cases import AFTERMATH, CASES, case, play
 from compose_case import compose
 from daily_case import daily_work
 from first_day import first_day, start_with_stopwatch
+from first_week_case import first_week, start_with_name
 from https_case import https, start_with_acme
 from lifecycle_cases import replace_servers, start_previous_release, upgrade
 from network_case import cluster_network
@@ -40,11 +41,11 @@ PROGRAMS = ("agora", "agorad", "agora-shim", "agora-fetch")
 UNSHARE = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid",
            "--mount-proc", "--kill-child"]
 SKIPPED = 77
-WITH_HTTPS = {"https", "first-day", "story", "upgrade-story"}
+WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story"}
 # These cases build their clusters in their own ways.
 STARTS = {upgrade: start_previous_release, https: start_with_acme,
           first_day: start_with_stopwatch, story: start_with_domains,
-          upgrade_story: start_previous_release}
+          upgrade_story: start_previous_release, first_week: start_with_name}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
                 backfill, python, rebalance, releases, sleep, *STARTS):
     case(further)

@@ -140,6 +140,8 @@ constexpr auto metric_rules = std::to_array<metric_rule>({
    "Credentials that the log knows, expired ones included."},
   {"master/logins_", "", "agora_master_logins_total", "outcome",
    "Logins by single sign-on at this master."},
+  {"master/relays_", "", "agora_master_relays_total", "outcome",
+   "Connections to nodes that clients have asked this master to relay."},
   {"master/kills_", "", "agora_master_kills_total", "cause",
    "Tasks whose kill was requested since this master began to lead."},
   {"master/memory_kills", "", "agora_master_memory_kills_total", nullptr,

@@ -3,7 +3,6 @@
 #include "tools/agora/client/login_file.hpp"
 
 #include "runtime/base/text_file.hpp"
-#include "runtime/http/http_client.hpp"
 #include "runtime/messaging/relay_client.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/certificates.hpp"
@@ -113,28 +112,18 @@ std::string token_for_tenant(const std::string& tokens,
 
 result<std::string> fetch_ca(const node_address& server,
                              const std::string& fingerprint) {
-  http_client_options options;
-  options.connect_timeout = std::chrono::seconds{3};
-  options.body_bytes = size_t{1} << 20;
-  options.verify_certificate = fingerprint.empty();
   auto url = to_string(server);
-  auto got = http_exchange({"GET", url + "/agora/v1/ca", {}, {}, {}}, options);
+  auto got = relay::read_ca(fingerprint.empty());
   if (!got && code_of(got.error()) == errc::unauthenticated)
-    return fail(
-      errc::invalid_config,
-      url
-        + " has no certificate that this machine trusts; log in with "
-          "an invitation, or name the cluster's ca.pem with --ca-file");
-  if (!got || got->status != 200)
-    return fail(errc::unreachable,
-                "cannot reach the cluster at " + url + ": "
-                  + (got ? "HTTP status " + std::to_string(got->status)
-                         : text_of(got.error())));
-  if (fingerprint.empty())
-    return got->body;
+    return fail(errc::invalid_config,
+                text_of(got.error())
+                  + "; log in with an invitation, or name the cluster's ca.pem "
+                    "with --ca-file");
+  if (!got || fingerprint.empty())
+    return got;
   // Only the pinned one is trusted, since anybody may have sent the others.
   constexpr std::string_view mark = "-----BEGIN";
-  auto all = certificates_in(got->body);
+  auto all = certificates_in(*got);
   for (size_t at = 0; at < all.size(); at = all.find(mark, at + 1)) {
     auto one = all.substr(at, all.find(mark, at + 1) - at);
     if (tls_context check; !check.update({one}) && check.trusts(fingerprint))

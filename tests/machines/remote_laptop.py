@@ -1,0 +1,73 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""A computer outside, which reaches only port 443, through a cloud's 1:1 NAT."""
+import logging
+import ssl
+import subprocess
+
+from network import run
+
+NAME = "agora.example"
+URL = f"https://{NAME}"
+BOOT = """mount --bind hosts /etc/hosts
+          mount --bind certificates /etc/ssl/certs
+          exec "$@" """
+
+
+def translated(host):
+    """The address that the world knows, and the machine does not."""
+    return f"198.51.100.{host.number}"
+
+
+class RemoteLaptop:
+    """It trusts only the CAs of the TLS context `trust`, as public ones."""
+
+    def __init__(self, cluster, trust, domains):
+        self._cluster, self._domains = cluster, [NAME, *domains]
+        self.home = cluster.directory / "laptop"
+        (self.home / "certificates").mkdir(parents=True)
+        (self.home / "certificates/ca-certificates.crt").write_text("".join(
+            map(ssl.DER_cert_to_PEM_cert, trust.get_ca_certs(True))))
+        self.resolve_first(cluster.masters[0])
+        pairs = ", ".join(f"{translated(host)} : {host.public}"
+                          for host in cluster.masters)
+        with cluster.outside.entered():
+            run("ip", "route", "add", "198.51.100.0/24", "dev", "eth1")
+            run("nft", f"""table ip laptop {{
+                chain translate {{ type nat hook output priority -100
+                    dnat to ip daddr map {{ {pairs} }}; }}
+                chain leave {{ type filter hook postrouting priority 0
+                    oif eth1 ct state new tcp dport != 443 drop; }}; }}""")
+
+    def resolve_first(self, first):
+        """All names lead to all servers, in an order that nothing changes."""
+        (self.home / "hosts").write_text("127.0.0.1 localhost\n" + "".join(
+            f"{translated(host)} {name}\n" for name in self._domains
+            for host in sorted(self._cluster.masters,
+                               key=lambda one: one is not first)))
+
+    def start(self, *words, env=None, **options):
+        with self._cluster.outside.entered():
+            return subprocess.Popen(
+                ["unshare", "--mount", "sh", "-ec", BOOT, "sh", *words],
+                cwd=self.home, text=True, **options, env={
+                    "HOME": self.home, **(env or {}),
+                    "PATH": f"{self._cluster.programs}:/usr/bin"})
+
+    def run(self, *words, given="", env=None):
+        """Returns the exit status and the output."""
+        with self.start(*words, env=env, stdin=subprocess.PIPE,
+                        stdout=subprocess.PIPE) as process:
+            output = process.communicate(given, timeout=300)[0]
+        logging.info("laptop: %.120s: status %d", " ".join(words[:3]),
+                     process.returncode)
+        return process.returncode, output
+
+    def must(self, *words, **options):
+        status, output = self.run(*words, **options)
+        assert status == 0, f"{words[:3]} has failed on the laptop: {output}"
+        return output
+
+    def page(self, host):
+        return self.run("curl", "-sf", "--connect-timeout", "3",
+                        f"https://{host}/")[1]
