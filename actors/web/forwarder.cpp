@@ -13,8 +13,11 @@ namespace {
 http_response sanitized(const std::string& origin, result<http_response> got) {
   if (!got && code_of(got.error()) == errc::limit_reached)
     return not_forwarded(response_for(got.error()));
-  if (!got)
-    return text_response(502, origin + ": " + text_of(got.error()));
+  if (!got) {
+    auto failure = text_response(502, origin + ": " + text_of(got.error()));
+    return code_of(got.error()) == errc::unreachable ? not_forwarded(failure)
+                                                     : failure;
+  }
   // A 401 would tell the client that its own token is wrong.
   if (got->status < 200 || got->status / 100 == 3 || got->status == 401)
     return text_response(502, origin + " answered with the status "

@@ -23,9 +23,11 @@ mesos::route_handler leader_routes::at_leader(const handler& handle) const {
       auto leader = leader_destination(own, asked);
       outcome = leader ? forward_to(*via, asked, *leader) : leader.error();
     }
-    if (outcome || !asked.request.target.starts_with(api_prefix))
+    if (outcome)
       return outcome;
-    auto refusal = coded_error(outcome.error());
+    auto refusal = asked.request.target.starts_with(api_prefix)
+                     ? coded_error(outcome.error())
+                     : response_for(outcome.error());
     return is_unapplied ? not_forwarded(refusal) : refusal;
   };
 }
