@@ -3,6 +3,7 @@
 #include "runtime/messaging/peer_connection.hpp"
 
 #include "runtime/messaging/far_handles.hpp"
+#include "runtime/messaging/http_redirect.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -45,6 +46,11 @@ status lost() {
   return caf::make_error(caf::exit_reason::remote_link_unreachable);
 }
 
+/// An HTTP client must not get a greeting before its answer.
+bool greets_late() {
+  return process_redirect().port != 0;
+}
+
 } // namespace
 
 peer_connection::peer_connection(caf::actor_system& system,
@@ -61,7 +67,7 @@ peer_connection::peer_connection(caf::actor_system& system,
                  && (security_.shown.is_encrypted
                      || !security_.guard->options().allows_plaintext)),
     stream_(
-      std::move(socket), served_ ? greeting() : std::string{},
+      std::move(socket), served_ && !greets_late() ? greeting() : std::string{},
       [this](bool awaits) {
         keeper_.await_room(*this, awaits);
       },
@@ -225,6 +231,18 @@ status peer_connection::take(std::string_view& bytes) {
   if (!greeted_) {
     if (bytes.size() < greeting_bytes)
       return {};
+    if (greets_late()) {
+      auto is_http = bytes.starts_with("GET /");
+      if (is_http && bytes.size() < stranger_bytes
+          && bytes.find("\r\n\r\n") == std::string_view::npos)
+        return {};
+      stream_.put([&](std::string& out) {
+        out += is_http
+                 ? process_redirect().answer(bytes, security_.guard != nullptr)
+                 : greeting();
+      });
+      flush();
+    }
     if (auto bad = judge_greeting(bytes.substr(0, greeting_bytes)))
       return bad;
     bytes.remove_prefix(greeting_bytes);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/master_node.hpp"
 
+#include "runtime/messaging/http_redirect.hpp"
 #include "runtime/messaging/seen_masters.hpp"
 #include "runtime/contract/program_build.hpp"
 #include "storage/backup/backup_schedule.hpp"
@@ -253,6 +254,8 @@ result<running_node> start(const master_node_settings& settings,
   if (http->address.host == settings.common.advertised_at(0).host)
     http->address.host = own.host;
   replica->http_address = to_string(http->address);
+  process_redirect() = {
+    http->address.host == own.host ? "" : http->address.host, http->address.port};
   auto link = system.spawn(tcp_link, tcp_link_options{});
   replica->link = link;
   master_node_options options;
