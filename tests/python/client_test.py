@@ -230,6 +230,41 @@ class TenantTest(ClusterTest):
             agora.Client(token="wrong").apps()
         self.assertEqual(caught.exception.status, 401)
 
+    def test_secrets_belong_to_the_tenant_that_is_meant(self):
+        admin = agora.Client(token=self.cluster.token, tenant="alpha")
+        admin.set_secret("db/key", "ä\n")
+        self.client.set_secret("raw", b"\xff")
+        self.assertEqual(
+            [(one["role"], one["name"]) for one in admin.secrets()],
+            [("alpha", "db/key"), ("alpha", "raw")])
+        self.client.deploy_job(job("/key", 'test "$KEY" = "ä\n"',
+                                   env={"KEY": {"secret": "db/key"}}))
+        self.assertEqual(self.client.wait_for_workflow(
+            self.client.start_run("/key")["id"], 100)["state"], "SUCCEEDED")
+        self.client.remove_secret("db/key")
+        admin.remove_secret("raw")
+        self.assertEqual(self.client.secrets(), [])
+
+    def test_the_clusters_api_has_pages_codes_and_safe_repeats(self):
+        admin = agora.Client(token=self.cluster.token)
+        with losing_one_answer():
+            made = admin.api("POST", "tokens", {"level": "VIEWER", "name": "v"})
+        self.assertEqual(self.cluster.agora("token", "list").split().count("v"),
+                         1)
+        with self.assertRaises(agora.Refused) as caught:
+            agora.Client(token=made["token"]).set_secret("a", "b")
+        self.assertEqual((caught.exception.status, caught.exception.code),
+                         (403, "permission_denied"))
+        whole = admin.api("GET", "frameworks")
+        self.assertIn("next", admin.api("GET", "frameworks", limit=1))
+        read = admin.read_master
+        with mock.patch.object(admin, "read_master", lambda path, **query: read(
+                path, **query, limit=1)):
+            paged = admin.api("GET", "frameworks")
+        self.assertEqual(*([one["info"]["id"] for one in listed["frameworks"]]
+                           for listed in (whole, paged)))
+        self.assertNotIn("next", paged)
+
     def test_an_agent_gets_only_a_ticket(self):
         with self.assertRaisesRegex(agora.Error, "not that of agora-master"):
             agora.Client(self.cluster.address["agent1"]).apps()

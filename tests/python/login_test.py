@@ -9,7 +9,7 @@ from unittest import mock
 
 import agora
 from agora._login import Login, choose_login
-from agora._session import field
+from agora._protobuf import field
 
 FIRST = Login([("a", 1), ("b", 2)], "first", "CA1")
 LAB = Login([("::1", 3)])
@@ -45,6 +45,14 @@ class LoginTest(unittest.TestCase):
         self.assertEqual(self.choose(context="default", AGORA_MASTER="c:4",
                                      AGORA_TOKEN="other"), FIRST)
 
+    def test_a_url_is_the_same_cluster_in_any_spelling(self):
+        (self.files / "login").write_text("https://a.example:443\nfirst\nCA1")
+        self.assertEqual(self.choose("https://A.example/"),
+                         Login([("https://a.example", 443)], "first", "CA1"))
+        self.assertEqual(self.choose("https://a.example:444").token, "")
+        self.assertEqual(self.choose("https://[::1]", AGORA_TOKEN="t"),
+                         Login([("https://[::1]", 443)], "t"))
+
     def test_a_tenant_gets_the_highest_grant_of_a_single_sign_on(self):
         viewer, operator = (
             f"agoras_{(field(1, level) + field(3, role)).hex()}_00"
@@ -58,6 +66,7 @@ class LoginTest(unittest.TestCase):
         for text, settings in {
             "no context gone": {"context": "gone"},
             "HOST:PORT": {"master": "http://a:1"},
+            "not https://HOST": {"master": "https://a/path"},
             "only sent over TLS": {"context": "lab", "master": "c:4",
                                    "AGORA_TOKEN": "t"},
             "malformed": {"AGORA_TOKEN": "a\nb"},

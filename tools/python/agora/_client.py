@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""The client for apps, jobs, logs, events and history."""
+"""The client for apps, jobs, logs, events, history and secrets."""
 from __future__ import annotations
 
 import logging
@@ -13,11 +13,13 @@ from datetime import date, datetime
 from pathlib import Path
 from typing import Any
 
+from ._answers import Json
+from ._endpoint import Endpoint
 from ._errors import Error, NotFound
 from ._events import EventStream
 from ._login import choose_login
-from ._nodes import Endpoint, Nodes
-from ._transport import Json, Transport, as_text, target
+from ._nodes import Nodes
+from ._transport import Transport, as_text, target
 
 PAGE_ITEMS = 1000
 TASKS_LIMIT = 10_000
@@ -76,6 +78,50 @@ class Client:
         """Reads any JSON route of the leading master."""
         answer: Json = self._transport.send("GET", target(path, query))
         return answer
+
+    def api(self, method: str, path: str, /, body: object = None, *,
+            key: str | None = None, **query: object) -> Json:
+        """Calls a JSON route below /agora/v1. A `body` of bytes is sent as is.
+
+        A list comes with all its pages, or with one if `limit` is given. A
+        change is repeated under the idempotency key `key`, or a random one.
+        """
+        method, path = method.upper(), _at("/agora/v1", path)
+        if method != "GET":
+            return dict(self._transport.send(method, target(path, query), body,
+                                             key=key or uuid.uuid4().hex))
+        if body is not None or key:
+            raise TypeError("GET takes neither a body nor a key")
+        whole = self.read_master(path, **query)
+        while whole.get("next") and "limit" not in query:
+            page = self.read_master(
+                path, **{**query, "after": whole.pop("next")})
+            for name, value in page.items():
+                # Each page of the history repeats its `gaps`.
+                if isinstance(value, list) and value != whole.get(name):
+                    whole.setdefault(name, []).extend(value)
+                else:
+                    whole[name] = value
+        return whole
+
+    # Secrets
+
+    def secrets(self, role: str | None = None) -> list[Json]:
+        """The `name`, `role` and `at_ns` of each, and never a value."""
+        found = self.api("GET", "secrets", role=self._role(role))
+        return [{**one["secret"], "at_ns": one["at_ns"]}
+                for one in found.get("records", ())]
+
+    def set_secret(self, name: str, value: str | bytes, *,
+                   role: str | None = None) -> None:
+        if not isinstance(value, (str, bytes)):
+            raise TypeError("a secret's value is a str or bytes")
+        self.api("PUT", _at("secrets", name),
+                 value.encode() if isinstance(value, str) else value,
+                 role=self._role(role))
+
+    def remove_secret(self, name: str, *, role: str | None = None) -> None:
+        self.api("DELETE", _at("secrets", name), role=self._role(role))
 
     # Apps
 
@@ -265,6 +311,9 @@ class Client:
         while page.get("next") and "limit" not in filters:
             page = self.read_master(path, **{**query, "after": page["next"]})
             yield from page["rows"]
+
+    def _role(self, role: str | None) -> str | None:
+        return role or self._transport.tenant_role()
 
     def _agent(self, agent_id: str) -> Endpoint:
         """For the workers of this package, which forward ports there."""

@@ -16,12 +16,17 @@ class OutcomeUnknown(Unavailable):
 
 
 class Refused(Error):
-    """The cluster has refused a request, with the HTTP status `status`."""
+    """The cluster has refused a request, with the HTTP status `status`.
 
-    def __init__(self, message: str, status: int = 0) -> None:
+    `code` is that of an error of /agora/v1, and `fine_code` is the header
+    Agora-Code of any route. Either may be empty.
+    """
+
+    def __init__(self, message: str, status: int = 0, code: str = "",
+                 fine_code: str = "") -> None:
         super().__init__(message)
-        self.status = status
+        self.status, self.code, self.fine_code = status, code, fine_code
 
 
 class NotFound(Refused):
-    """There is no such app, job, run, task or tenant."""
+    """There is no such app, job, run, task, tenant, secret or route."""

@@ -9,7 +9,9 @@ from collections.abc import Generator
 from contextlib import closing, suppress
 from http.client import HTTPException, HTTPResponse
 
-from ._transport import Json, Transport, check
+from ._answers import Json, check
+from ._endpoint import cut
+from ._transport import Transport
 
 
 class EventStream:
@@ -51,18 +53,16 @@ class EventStream:
         """Ends the iteration, also if another thread waits in it."""
         self._is_closed = True
         if self._socket:
-            with suppress(OSError):
-                # SSLSocket's own method drops its TLS state under the reader.
-                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+            cut(self._socket)
 
     def _connect(self) -> None:
         if self._is_closed:
             return
-        leader = self._transport.nodes.leader()
-        headers = {"Accept": "text/event-stream", **leader.headers}
+        server = self._transport.nodes.server()
+        headers = {"Accept": "text/event-stream", **server.headers}
         if self._last_id:
             headers["Last-Event-ID"] = self._last_id
-        connection = leader.connect()
+        connection = server.connect()
         # The descriptor stays open until the response is closed too.
         with closing(connection.sock) as self._socket:
             connection.request("GET", self._path, headers=headers)

@@ -10,8 +10,9 @@ import uuid
 from contextlib import ExitStack, closing, suppress
 from http.client import HTTPException, HTTPResponse
 
-from ._nodes import ANSWER_SECONDS, Endpoint
-from ._transport import check, target
+from ._answers import check
+from ._endpoint import ANSWER_SECONDS, Endpoint, cut
+from ._transport import target
 
 RECORD_BYTES = 60 << 10
 HEARTBEAT_SECONDS = 5
@@ -51,9 +52,7 @@ class Forward:
     def cut(self) -> None:
         """Resets the connection. Any thread may call this."""
         for one in self._sockets:
-            with suppress(OSError):
-                # SSLSocket's own method drops its TLS state under the reader.
-                socket.socket.shutdown(one, socket.SHUT_RDWR)
+            cut(one)
 
     def close(self) -> bool:
         """Returns whether the task ended it, not the agent or the network."""

@@ -11,13 +11,13 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, Callable
 
+from ._answers import Json, check
 from ._bootstrap import (ANNOUNCEMENT, SECRET_BYTES, digest, python_version,
                          read_exactly)
 from ._client import Client
+from ._endpoint import ANSWER_SECONDS, Endpoint
 from ._errors import Error, NotFound, Refused
 from ._forward import Forward
-from ._nodes import ANSWER_SECONDS, Endpoint
-from ._transport import Json, check
 
 # A scheduler publishes the keys that workers take. Those too old for that have
 # these, so a new key is never added here.

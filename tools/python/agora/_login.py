@@ -9,10 +9,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ._errors import Error
-from ._session import Message
+from ._protobuf import Message
 
+# The host of a URL keeps its SCHEME.
 Address = tuple[str, int]
+SCHEME = "https://"
 DEFAULT_PORT = 7050
+HOST_AND_PORT = r"([\w.-]+|\[[\w:.%]+\])(?::(\d+))?"
 # The levels ADMIN, OPERATOR and VIEWER of a Principal.
 LEVEL_RANKS = {1: 3, 2: 2, 3: 1}
 
@@ -25,10 +28,26 @@ class Login:
 
 
 def parse_address(text: str) -> Address:
-    found = re.fullmatch(r"([\w.-]+|\[[\w:.%]+\])(?::(\d+))?", text.strip())
+    found = re.fullmatch(HOST_AND_PORT, text.strip())
     if not found or int(found[2] or 0) > 65535:
-        raise Error(f"a master is HOST:PORT, not {text!r}")
+        raise Error(f"a master is HOST:PORT or https://HOST, not {text!r}")
     return found[1].strip("[]"), int(found[2] or DEFAULT_PORT)
+
+
+def parse_masters(text: str) -> list[Address]:
+    text = text.strip()
+    if not text.startswith(SCHEME):
+        return [*map(parse_address, text.split(","))]
+    found = re.fullmatch(f"{SCHEME}{HOST_AND_PORT}/?", text.lower())
+    if not found or int(found[2] or 0) > 65535:
+        raise Error(f"{text!r} is not https://HOST or https://HOST:PORT")
+    return [(SCHEME + found[1], int(found[2] or 443))]
+
+
+def address_text(address: Address) -> str:
+    host, port = address
+    is_ipv6 = ":" in host and not host.startswith(SCHEME)
+    return f"[{host}]:{port}" if is_ipv6 else f"{host}:{port}"
 
 
 def _read_file(path: str | Path) -> str:
@@ -54,8 +73,7 @@ def _saved_login(name: str | None, has_master: bool) -> Login:
         f"{name}.context" if name and name != "default" else "login")
     if os.path.exists(path):
         masters, token, ca = (_read_file(path) + "\n\n").split("\n", 2)
-        return Login([*map(parse_address, masters.split(","))], token,
-                     ca.strip())
+        return Login(parse_masters(masters), token, ca.strip())
     if is_required:
         raise Error(f"there is no context {name}; see `agora context list`")
     return Login([])
@@ -78,7 +96,7 @@ def choose_login(master: str | None, context: str | None, tenant: str,
     env = dict(os.environ)
     named = master or env.get("AGORA_MASTER")
     saved = _saved_login(context or env.get("AGORA_CONTEXT"), bool(named))
-    masters = ([*map(parse_address, named.split(","))] if named
+    masters = (parse_masters(named) if named
                else saved.masters or [("127.0.0.1", DEFAULT_PORT)])
     is_same_cluster = bool(set(masters) & set(saved.masters))
     if context and not master:
@@ -97,7 +115,7 @@ def choose_login(master: str | None, context: str | None, tenant: str,
         # The login's token goes only to servers of the login's CA.
         ca = saved.ca
         token = max(saved.token.split(), key=lambda one: _rank(one, tenant))
-    if token and not ca:
+    if token and not ca and not masters[0][0].startswith(SCHEME):
         raise Error("a token is only sent over TLS; set AGORA_CA_FILE to the "
                     "cluster's ca.pem")
     if not re.fullmatch(r"\w*", token, re.ASCII):

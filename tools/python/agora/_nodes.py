@@ -1,147 +1,188 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the leading master and agents, and connects to them."""
+"""Finds the master that gets a client's requests, and the agents."""
 from __future__ import annotations
 
-import socket
+import json
 import ssl
-from dataclasses import dataclass, field
-from http.client import HTTPConnection
-from typing import Any
+from contextlib import closing
+from http.client import BadStatusLine, HTTPException
+from urllib.parse import urlencode, urlsplit
 
 from . import _session
-from ._errors import Error, Unavailable
-from ._login import Address, Login, parse_address
+from ._answers import Json, check
+from ._endpoint import CONNECT_SECONDS, Endpoint, Trust
+from ._errors import Error, NotFound, Unavailable
+from ._login import SCHEME, Address, Login, address_text, parse_address
 
-CONNECT_SECONDS = 4.0
-# A master waits up to 25 s for a request that it forwards.
-ANSWER_SECONDS = 30.0
-# Fields of ToolRequest, and of ToolResponse.
-GET_AGENTS, GET_MASTERS = 3, 15
-AGENTS, MASTERS = 4, 13
+MASTER = ("organizationalUnitName", "agora-master")
+APP = ("organizationalUnitName", "agora-app")
+ANSWER_BYTES_LIMIT = 1 << 20
 
 
-@dataclass
-class Endpoint:
-    """A node's port, with the token that this node may see."""
+def _context(ca: str, checks_name: bool) -> ssl.SSLContext:
+    """Without `ca`, it has the system's."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = checks_name
+    try:
+        if ca:
+            context.load_verify_locations(cadata=ca)
+        else:
+            context.load_default_certs()
+    except (ssl.SSLError, TypeError):
+        raise Error("the CA is not a PEM certificate") from None
+    return context
 
-    address: Address
-    tls: ssl.SSLContext | None
-    # A part of the subject that its certificate must have. Agents and tenants
-    # have certificates of the same CA, and must not get a master's requests.
-    identity: tuple[str, str]
-    token: str = field(repr=False)
 
-    @property
-    def headers(self) -> dict[str, str]:
-        return {"Authorization": f"Bearer {self.token}"} if self.token else {}
-
-    def dial(self) -> socket.socket:
-        """A new socket, with TLS on a secure cluster. Raises OSError."""
-        plain = socket.create_connection(self.address, CONNECT_SECONDS)
-        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if not self.tls:
-            return plain
-        secured = self.tls.wrap_socket(plain)
-        certificate: Any = secured.getpeercert()
-        if (self.identity,) not in certificate["subject"]:
-            secured.close()
-            raise ssl.CertificateError(
-                1, f"its certificate is not that of {self.identity[1]}")
-        return secured
-
-    def connect(self) -> HTTPConnection:
-        """A new connection, whose requests need `headers`."""
-        connection = HTTPConnection(*self.address)
-        # It would connect again without TLS.
-        connection.auto_open = 0
-        connection.sock = self.dial()
-        connection.sock.settimeout(ANSWER_SECONDS)
-        return connection
+def _get(master: Endpoint, route: str) -> bytes:
+    with closing(master.connect()) as connection:
+        connection.request("GET", f"/agora/v1/{route}", headers=master.headers)
+        with connection.getresponse() as response:
+            check(response)
+            return response.read(ANSWER_BYTES_LIMIT)
 
 
 class Nodes:
     """Each method makes one attempt, and raises OSError if it may be retried.
+
+    A URL or a master's HTTP port is the only port that is dialed. From a
+    session port, the client goes to the leader and the agents directly.
     """
 
     def __init__(self, login: Login) -> None:
         self._login = login
         self._masters = login.masters
-        self._leader: Endpoint | None = None
-        self._tls: ssl.SSLContext | None = None
-        if login.ca:
-            self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            # Endpoint.identity is checked instead.
-            self._tls.check_hostname = False
-            try:
-                self._tls.load_verify_locations(cadata=login.ca)
-            except (ssl.SSLError, TypeError):
-                raise Error("the CA is not a PEM certificate") from None
+        self._ports: dict[Address, Endpoint] = {}
+        self._server: Endpoint | None = None
+        self._is_relayed = False
+        # The session port of the leader, if that is of an older release.
+        self._older: Endpoint | None = None
+        self._tls = _context(login.ca, False) if login.ca else None
 
-    def leader(self) -> Endpoint:
-        """The HTTP port of the leader, which is cached until forget()."""
-        leader = self._leader = self._leader or self._find_leader()
-        return leader
+    def server(self) -> Endpoint:
+        """Where all requests go, which is cached until forget()."""
+        server = self._server = self._server or self._find_server()
+        return server
 
     def forget(self) -> None:
-        self._leader = None
+        server, self._server = self._server, None
+        if server:
+            server.prefer_another_address()
 
     def agent(self, agent_id: str) -> Endpoint:
         """The HTTP port of an agent, with a ticket that only it accepts."""
-        self.leader()
-        only = _session.field(3, _session.field(1, agent_id.encode()))
-        detailed, with_tickets = _session.field(4, 1), _session.field(5, 1)
-        agent = self._ask(self._masters[0], GET_AGENTS,
-                          only + detailed + with_tickets).part(AGENTS).part(1)
-        host, port = agent.part(1).text(1), agent.integer(12)
-        state, name, ticket = agent.text(2), agent.text(16), agent.text(17)
-        if state == "awaited":
+        server = self.server()
+        if older := self._older:
+            agent = _session.get_agent(older, agent_id)
+        else:
+            query = urlencode({"only": agent_id, "detailed": "true",
+                               "with_tickets": "true"})
+            listed = json.loads(_get(server, f"agents?{query}"))
+            agent = (listed.get("agents") or [{}])[0]
+        if agent.get("state") == "awaited":
             raise ConnectionError(f"agent {agent_id} has not attached yet")
-        if state != "attached" or not port:
+        if agent.get("state") != "attached" or not agent.get("http_port"):
             raise Unavailable(f"agent {agent_id} is not attached")
-        return Endpoint((host, port), self._tls, ("commonName", name), ticket)
+        return Endpoint((agent["info"]["hostname"], agent["http_port"]),
+                        self._trusts(("commonName", agent.get("node", ""))),
+                        agent.get("ticket", ""),
+                        server if self._is_relayed else None)
 
-    def _master(self, address: Address) -> Endpoint:
-        identity = ("organizationalUnitName", "agora-master")
-        return Endpoint(address, self._tls, identity, self._login.token)
+    def _trusts(self, identity: tuple[str, str]) -> list[Trust]:
+        return [Trust(self._tls, identity)] if self._tls else []
 
-    def _ask(self, master: Address, kind: int,
-             query: bytes = b"") -> _session.Message:
-        return _session.ask(self._master(master).dial(), self._login.token,
-                            _session.field(kind, query))
+    def _port(self, address: Address) -> Endpoint:
+        """Each is kept, because it remembers its dead addresses."""
+        if address not in self._ports:
+            self._ports[address] = (
+                self._named_port(address) if address[0].startswith(SCHEME) else
+                Endpoint(address, self._trusts(MASTER), self._login.token))
+        return self._ports[address]
 
-    def _find_leader(self) -> Endpoint:
+    def _named_port(self, url: Address) -> Endpoint:
+        """The rules are those of runtime/security/relay_trust.cpp."""
+        address, ca = (url[0][len(SCHEME):].strip("[]"), url[1]), self._login.ca
+        port = Endpoint(address, [Trust(_context("", True))], "")
+        if self._login.token and not ca:
+            try:
+                ca = _get(port, "ca").decode(errors="replace")
+            except ssl.CertificateError as error:
+                raise Error(
+                    f"{address_text(url)} has no certificate that this machine "
+                    f"trusts ({error}); log in with an invitation, or set "
+                    "AGORA_CA_FILE to the cluster's ca.pem") from None
+            except NotFound:
+                ca = ""
+            if not ca:
+                raise Error(f"{address_text(url)} is no master of a secure "
+                            "cluster, so it gets no token")
+            self._tls = _context(ca, False)
+        if ca:
+            port.trusts = [*self._trusts(MASTER), *port.trusts,
+                           Trust(_context(ca, True), APP)]
+        port.token = self._login.token
+        return port
+
+    def _probe(self, address: Address) -> tuple[Json, Address | None]:
+        """A master's list of masters, and its HTTP port if that is known."""
+        port = self._port(address)
+        with closing(port.connect()) as connection:
+            connection.sock.settimeout(CONNECT_SECONDS)
+            connection.request("GET", "/agora/v1/masters", headers=port.headers)
+            try:
+                response = connection.getresponse()
+            except (BadStatusLine, ConnectionResetError):
+                if address[0].startswith(SCHEME):
+                    raise
+                return _session.get_masters(port), None
+            with response:
+                if response.status != 307:
+                    check(response)
+                    return json.load(response), address
+                to = urlsplit(response.getheader("Location", ""))
+        # A URL's token and CA are for that address alone.
+        if address[0].startswith(SCHEME):
+            raise Error(f"{address_text(address)} is not a master's HTTP port; "
+                        f"it redirects to {to.netloc}")
+        http = parse_address(to.netloc)
+        return json.loads(_get(self._port(http), "masters")), http
+
+    def _find_server(self) -> Endpoint:
         # The list grows by the members that each master names.
         candidates = list(self._masters)
-        failures: list[OSError] = []
+        failures: list[Exception] = []
         for address in candidates:
             try:
-                view = self._ask(address, GET_MASTERS).part(MASTERS)
-            except OSError as error:
+                view, http = self._probe(address)
+            except (NotFound, json.JSONDecodeError):
+                raise Error(
+                    f"{address_text(address)} is no master that can relay; an "
+                    "older one needs its own port, 7050") from None
+            except (OSError, HTTPException) as error:
                 failures.append(error)
                 continue
-            leader, answered_by = view.integer(3), view.integer(4)
-            members = {one.integer(1): one for one in view.parts(9)}
-            named = [parse_address(one.text(2)) for one in members.values()
-                     if one.text(2)]
+            members = {one["number"]: one for one in view.get("masters", ())}
+            leader = members.get(view.get("leader"))
+            if http == address:
+                # Some routes need no leader, so the last one is taken anyway.
+                if leader or address == candidates[-1]:
+                    self._masters = list(dict.fromkeys([address, *candidates]))
+                    self._is_relayed, self._older = True, None
+                    return self._port(address)
+                failures.append(ConnectionError("it knows no leader"))
+                continue
+            named = [parse_address(one["address"]) for one in members.values()
+                     if one.get("address")]
             candidates += [one for one in named if one not in candidates]
-            if leader == answered_by and leader in members:
+            if leader and leader["number"] == view.get("answered_by"):
                 self._masters = list(dict.fromkeys(
                     [address, *named, *self._login.masters]))
-                return self._master(_http_address(members[leader], address))
+                self._is_relayed = False
+                self._older = None if http else self._port(address)
+                return self._port(http or _session.http_port(leader, address))
             failures.append(ConnectionError("it does not lead"))
-        text = "; ".join(f"{host}:{port}: {why}"
-                         for (host, port), why in zip(candidates, failures))
+        text = "; ".join(f"{address_text(one)}: {why}"
+                         for one, why in zip(candidates, failures))
         if all(isinstance(why, ssl.CertificateError) for why in failures):
             raise Error(f"no master is trusted: {text}")
         raise ConnectionError(f"no leading master answers: {text}")
-
-
-def _http_address(member: _session.Message, reached: Address) -> Address:
-    own, http = member.text(2), member.text(7)
-    if not http:
-        raise ConnectionError("the leading master has no HTTP port")
-    host, port = parse_address(http)
-    # A name or a public address may be the user's only way to that machine.
-    is_same_host = not own or host == parse_address(own)[0]
-    return reached[0] if is_same_host else host, port

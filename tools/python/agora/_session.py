@@ -1,86 +1,31 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""One request in the admin tool's protocol.
+"""The nodes' protocol, only for masters from before cluster version 24.
 
-A login names only the masters' session ports, and only those issue tickets
-for agents. All else is HTTP. runtime/messaging/wire_format.hpp describes the
-bytes. Field numbers are those of proto/agora/session, which never change; the
-few that are needed do not justify a dependency on Protobuf.
+Their session port does not name their HTTP port, and that issues no tickets
+for agents. runtime/messaging/wire_format.hpp describes the bytes. Field
+numbers are those of proto/agora/session, which never change.
 """
 from __future__ import annotations
 
 import io
-import socket
 import struct
 
+from ._answers import Json
+from ._endpoint import Endpoint
 from ._errors import Refused
+from ._login import Address, parse_address
+from ._protobuf import Message, field, read_bytes
 
 GREETING = b"agora\0\0\1"
 OPEN, OPENED, REFUSED, FRAME, ENDED = range(1, 6)
 PROTOCOL_VERSION, TOOL_PEER = 1, 4
-ANSWER_BYTES_LIMIT = 17 << 20
+GET_AGENTS, GET_MASTERS = 3, 15
+AGENTS, MASTERS = 4, 13
 PARCEL_HEAD = struct.Struct(">IBQ")
 FRAME_HEAD = struct.Struct(">5Q?")
 # The HTTP statuses for errc::unauthenticated and errc::permission_denied.
 ACCESS_ERRORS = {29: 401, 26: 403}
-
-
-def _varint(value: int) -> bytes:
-    if value < 128:
-        return bytes([value])
-    return bytes([value & 127 | 128]) + _varint(value >> 7)
-
-
-def _read(source: io.BufferedIOBase, size: int) -> bytes:
-    data = source.read(size) if 0 <= size <= ANSWER_BYTES_LIMIT else b""
-    if len(data) != size:
-        raise ConnectionError("the answer is incomplete")
-    return data
-
-
-def _read_varint(source: io.BytesIO) -> int:
-    value = 0
-    for shift in range(0, 70, 7):
-        byte = _read(source, 1)[0]
-        value |= (byte & 127) << shift
-        if byte < 128:
-            break
-    return value
-
-
-def field(number: int, value: int | bytes) -> bytes:
-    """Serializes one Protobuf field."""
-    if isinstance(value, int):
-        return _varint(number << 3) + _varint(value)
-    return _varint(number << 3 | 2) + _varint(len(value)) + value
-
-
-class Message:
-    """A parsed Protobuf message. A missing field is zero or empty."""
-
-    def __init__(self, data: bytes) -> None:
-        self._integers: dict[int, int] = {}
-        self._bytes: dict[int, list[bytes]] = {}
-        source = io.BytesIO(data)
-        while source.tell() < len(data):
-            number, kind = divmod(_read_varint(source), 8)
-            if kind == 0:
-                self._integers[number] = _read_varint(source)
-            else:
-                size = {1: 8, 5: 4}.get(kind) or _read_varint(source)
-                self._bytes.setdefault(number, []).append(_read(source, size))
-
-    def integer(self, number: int) -> int:
-        return self._integers.get(number, 0)
-
-    def text(self, number: int) -> str:
-        return self._bytes.get(number, [b""])[-1].decode(errors="replace")
-
-    def part(self, number: int) -> Message:
-        return Message(self._bytes.get(number, [b""])[-1])
-
-    def parts(self, number: int) -> list[Message]:
-        return [Message(data) for data in self._bytes.get(number, [])]
 
 
 def _parcel(kind: int, content: bytes) -> bytes:
@@ -89,8 +34,8 @@ def _parcel(kind: int, content: bytes) -> bytes:
 
 
 def _read_parcel(source: io.BufferedIOBase) -> bytes:
-    length, kind, _ = PARCEL_HEAD.unpack(_read(source, PARCEL_HEAD.size))
-    content = _read(source, length + 4 - PARCEL_HEAD.size)
+    length, kind, _ = PARCEL_HEAD.unpack(read_bytes(source, PARCEL_HEAD.size))
+    content = read_bytes(source, length + 4 - PARCEL_HEAD.size)
     if kind not in (REFUSED, ENDED):
         return content
     reason = content[1:].decode(errors="replace")
@@ -99,17 +44,17 @@ def _read_parcel(source: io.BufferedIOBase) -> bytes:
     raise ConnectionError(reason)
 
 
-def ask(master: socket.socket, token: str, request: bytes) -> Message:
-    """Sends a ToolRequest, returns its ToolResponse, and closes `master`.
+def _ask(port: Endpoint, request: bytes) -> Message:
+    """Sends a ToolRequest, and returns its ToolResponse.
 
     Raises OSError if another master or a later attempt may succeed.
     """
-    with master, master.makefile("rb") as source:
+    with port.dial() as master, master.makefile("rb") as source:
         master.sendall(GREETING + _parcel(
             OPEN, field(1, PROTOCOL_VERSION) + field(2, TOOL_PEER)
-            + (field(6, token.encode()) if token else b"")))
+            + (field(6, port.token.encode()) if port.token else b"")))
         if source.read(len(GREETING)) != GREETING:
-            raise ConnectionError("this is not the port of a master's --listen")
+            raise ConnectionError("it does not answer as a master")
         session = Message(_read_parcel(source)).integer(1)
         head = FRAME_HEAD.pack(session, 1, 0, 0, 0, False)
         master.sendall(_parcel(FRAME, head + field(1, field(1, 1) + request)))
@@ -123,3 +68,32 @@ def ask(master: socket.socket, token: str, request: bytes) -> Message:
     if code:
         raise ConnectionError(reason)
     return response
+
+
+def get_masters(port: Endpoint) -> Json:
+    """What the client needs of GET /agora/v1/masters."""
+    view = _ask(port, field(GET_MASTERS, b"")).part(MASTERS)
+    return {"leader": view.integer(3), "answered_by": view.integer(4),
+            "masters": [{"number": one.integer(1), "address": one.text(2),
+                         "http_address": one.text(7)} for one in view.parts(9)]}
+
+
+def get_agent(port: Endpoint, agent_id: str) -> Json:
+    """What the client needs of an item of GET /agora/v1/agents."""
+    only = field(3, field(1, agent_id.encode()))
+    detailed, with_tickets = field(4, 1), field(5, 1)
+    agent = _ask(port, field(GET_AGENTS, only + detailed + with_tickets)
+                 ).part(AGENTS).part(1)
+    return {"info": {"hostname": agent.part(1).text(1)}, "state": agent.text(2),
+            "http_port": agent.integer(12), "node": agent.text(16),
+            "ticket": agent.text(17)}
+
+
+def http_port(member: Json, reached: Address) -> Address:
+    own, http = member["address"], member["http_address"]
+    if not http:
+        raise ConnectionError("the leading master has no HTTP port")
+    host, port = parse_address(http)
+    # A name or a public address may be the user's only way to that machine.
+    is_same_host = not own or host == parse_address(own)[0]
+    return reached[0] if is_same_host else host, port

@@ -2,31 +2,26 @@
 # SPDX-License-Identifier: Apache-2.0
 """HTTP requests through failovers.
 
-All go to the leading master. It forwards those for a scheduler with a ticket,
+All go to one master. The leader forwards those for a scheduler with a ticket,
 so that a tenant's scheduler never sees the user's token.
 """
 from __future__ import annotations
 
 import json
-import logging
 import time
 from collections.abc import Callable, Mapping
 from contextlib import closing
 from datetime import date
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPException
 from typing import Any, TypeVar
 from urllib.parse import quote, urlencode
 
+from ._answers import Json, NotApplied, check
 from ._errors import Error, NotFound, OutcomeUnknown, Refused, Unavailable
 from ._nodes import Nodes
 
-Json = dict[str, Any]
 T = TypeVar("T")
 FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 0.05, 1.0
-
-
-class NotApplied(ConnectionError):
-    """The server has done nothing, so even a change may be sent again."""
 
 
 def as_text(value: object) -> str:
@@ -43,33 +38,6 @@ def target(path: str, query: Mapping[str, object]) -> str:
              for one in (value if isinstance(value, list) else [value])
              if one is not None]
     return quote(path) + (f"?{urlencode(pairs)}" if pairs else "")
-
-
-def _error_text(body: bytes) -> str:
-    try:
-        answer = json.loads(body)
-        details = answer.get("details", "")
-        if isinstance(details, list):
-            details = "; ".join(f"{one['path']}: {error}" for one in details
-                                for error in one["errors"])
-        return f"{answer['message']}{': ' if details else ''}{details}"
-    except (ValueError, LookupError, TypeError, AttributeError):
-        return body.decode(errors="replace").strip()
-
-
-def check(response: HTTPResponse) -> None:
-    """Raises Refused, or ConnectionError for the statuses of a failover."""
-    for warning in response.headers.get_all("Agora-Warning", []):
-        logging.getLogger("agora").warning("%s", warning)
-    status = response.status
-    if status < 300:
-        return
-    text = _error_text(response.read()) or f"HTTP status {status}"
-    if status == 307 or (status > 500 and response.getheader("Retry-After")):
-        raise NotApplied(text)
-    if status in (502, 503, 504):
-        raise ConnectionError(text)
-    raise (NotFound if status == 404 else Refused)(text, status)
 
 
 class Transport:
@@ -98,23 +66,30 @@ class Transport:
              key: str | None = None, is_read: bool = False,
              is_idempotent: bool = False) -> Any:
         """Returns the answer's JSON, or None if it has no body."""
-        data = None if body is None else json.dumps(body).encode()
-        headers = {"Content-Type": "application/json",
+        data, kind = ((body, "octet-stream") if isinstance(body, bytes) else
+                      (None if body is None else json.dumps(body).encode(),
+                       "json"))
+        headers = {"Content-Type": f"application/{kind}",
                    "Accept": "application/json",
                    **({"Idempotency-Key": key} if key else {})}
         may_be_applied = False
 
         def attempt() -> bytes:
             nonlocal may_be_applied
-            leader = self.nodes.leader()
-            with closing(leader.connect()) as connection:
+            server = self.nodes.server()
+            with closing(server.connect()) as connection:
                 try:
                     connection.request(method, path, data,
-                                       {**headers, **leader.headers})
+                                       {**headers, **server.headers})
                     response = connection.getresponse()
                     check(response)
                     return response.read()
                 except NotApplied:
+                    raise
+                except Refused as error:
+                    # The first request with this key may still be in flight.
+                    if may_be_applied and error.code == "conflict":
+                        raise ConnectionError(str(error)) from None
                     raise
                 except (OSError, HTTPException) as error:
                     may_be_applied = method != "GET" and not is_read
@@ -132,8 +107,14 @@ class Transport:
                                  "been applied") from None
 
     def scheduler_path(self) -> str:
+        return f"/agora/services/{self._own_scheduler()['id']}"
+
+    def tenant_role(self) -> str | None:
+        return str(self._own_scheduler()["role"]) if self._tenant else None
+
+    def _own_scheduler(self) -> Json:
         self._scheduler = self._scheduler or self.retry(self._find_scheduler)
-        return f"/agora/services/{self._scheduler['id']}"
+        return self._scheduler
 
     def _find_scheduler(self) -> Json:
         listed: list[Json] = self.send("GET", "/agora/frameworks")["frameworks"]

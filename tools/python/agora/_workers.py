@@ -18,6 +18,7 @@ import uuid
 from contextlib import suppress
 from typing import Callable
 
+from ._answers import Json
 from ._bootstrap import SECRET_BYTES, digest, environment
 from ._channel import Channel
 from ._client import Client
@@ -25,7 +26,6 @@ from ._errors import Error, NotFound, Refused
 from ._forward import Forward
 from ._handshake import check_worker_keys, connect, has_image, worker_job
 from ._sources import find_source, preferred_names
-from ._transport import Json
 
 START_ROUNDS_LIMIT = 3
 # From the launch on, with the pull of an image.

@@ -27,10 +27,10 @@ from distributed.utils import silence_logging_cmgr
 from tornado.ioloop import PeriodicCallback
 
 from . import _dask_worker
+from ._answers import Json
 from ._client import Client
 from ._dask_comm import PREFIX, Tunnel, tunnels
 from ._errors import Error
-from ._transport import Json
 from ._workers import START_ROUNDS_LIMIT, WARN_AFTER_SECONDS, Worker, Workers
 
 __all__ = ["Cluster"]

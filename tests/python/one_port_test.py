@@ -1,0 +1,99 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The package on a computer that reaches only a standby's HTTP port."""
+import contextlib
+import ctypes
+import os
+import socket
+import subprocess
+import unittest
+from unittest import mock
+
+import distributed
+
+import agora
+from cluster import BIN
+from one_port import CLONE_NEWNET, OnePort
+from python_fixture import ClusterTest
+from secure import IS_ROOT
+
+SMALL = {"cpus": 0.1, "mem": 256}
+
+
+@contextlib.contextmanager
+def network(path):
+    """Moves this thread, and so the threads that it starts meanwhile."""
+    def enter(file):
+        assert ctypes.CDLL(None).setns(file.fileno(), CLONE_NEWNET) == 0
+
+    with open("/proc/thread-self/ns/net") as before, open(path) as other:
+        enter(other)
+        try:
+            yield
+        finally:
+            enter(before)
+
+
+@unittest.skipUnless(IS_ROOT, "a network namespace needs root")
+class OnePortTest(ClusterTest):
+    shape = {"tenant": "alpha", "masters": 3,
+             "resources": "cpus:4;mem:4096;disk:4096"}
+
+    def setUp(self):
+        self.leader = self.cluster.leader()
+        standby = min({*self.cluster.masters} - {self.leader})
+        self.port = self.enterContext(
+            contextlib.closing(OnePort(self.cluster.http[standby])))
+        self.laptop = self.port.enter[1].partition("=")[2]
+
+    def lose_leader(self):
+        self.cluster.kill(self.leader)
+        self.addCleanup(self.cluster.await_ready)
+        self.addCleanup(self.cluster.start, self.leader)
+
+    def test_an_administrator_works_on_through_the_loss_of_the_leader(self):
+        client = agora.Client(self.port.address, token=self.cluster.token)
+        with network(self.laptop), \
+                agora.Executor(1, client=client, **SMALL) as pool, \
+                agora.dask.Cluster(client=client, **SMALL) as workers, \
+                distributed.Client(workers) as dask, \
+                client.job_events("job_deployed") as events:
+            host, port = self.cluster.http["agent1"].split(":")
+            self.assertRaises(OSError, socket.create_connection, (host, port))
+
+            def pids():
+                return (pool.submit(os.getpid).result(100),
+                        dask.submit(os.getpid, pure=False).result(100))
+
+            before = pids()
+            self.lose_leader()
+            # It has no idempotency key, so it must be known as not applied.
+            self.assertRaises(agora.NotFound, client.remove_job, "/none")
+            for number, event in enumerate(events):
+                if event["eventType"] != "connected":
+                    break
+                client.deploy_job({"id": f"/after{number}", "cmd": "true"})
+            self.assertRegex(event["job"], "/after")
+            self.assertEqual(pids(), before)
+            data = os.urandom(10 << 20)
+            self.assertTrue(pool.submit(bytes, data).result(100) == data)
+
+    def test_a_tenant_uses_the_tools_login(self):
+        invitation = self.cluster.agora(
+            "token", "create", "--invite", "--tenant", "alpha").strip()
+        with network(self.laptop):
+            with mock.patch.dict(os.environ, HOME=str(self.cluster.directory),
+                                 clear=True):
+                subprocess.run([BIN / "agora", "login", "--master",
+                                f"https://{self.port.address}", invitation],
+                               check=True)
+                client = agora.Client()
+            client.set_secret("key", "first")
+            self.lose_leader()
+            client.set_secret("key", "second")
+            with agora.Executor(1, client=client, **SMALL,
+                                env={"KEY": {"secret": "key"}}) as pool:
+                self.assertEqual(pool.submit(os.getenv, "KEY").result(100),
+                                 "second")
+                with self.assertRaisesRegex(agora.WorkerError, "crashed"):
+                    pool.submit(os._exit, 7).result(100)
