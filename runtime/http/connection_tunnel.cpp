@@ -18,6 +18,10 @@ void http_connection::switch_protocols(const std::string& protocol,
   awaited_ = 0;
   tunnel_
     = std::make_unique<tunnel>(tunnel{tcp::socket{socket_.get_executor()}});
+  // It has two descriptors, and the limit on connections is made for one each.
+  ++server_.connections;
+  if (owner_)
+    server_.authenticated.add(*owner_);
   error_code error;
   tunnel_->node.assign(tcp::v4(), node.get(), error);
   if (!error)

@@ -84,7 +84,9 @@ public:
   http_connection& operator=(const http_connection&) = delete;
 
   ~http_connection() {
-    --server_.connections;
+    server_.connections -= tunnel_ ? 2 : 1;
+    if (tunnel_ && owner_)
+      server_.authenticated.remove(*owner_);
     server_.queued_bytes -= queued_bytes_;
     release_share();
     *open_ = false;

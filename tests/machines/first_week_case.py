@@ -87,7 +87,7 @@ class CurlUser:
                 *(["--json", "@-"] if body else []),
                 given=body if isinstance(body, str) else json.dumps(body)
             )[1].rpartition("\n")
-            assert status[0] != "4" or "in flight" in text, f"{line}: {text}"
+            assert status[0] != "4", f"{line}: {text}"
             return status[0] == "2" and [json.loads(text)]
         return until(f"{line} succeeds", attempt)[0]
 

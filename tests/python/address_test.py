@@ -105,10 +105,12 @@ class NameTest(ClusterTest):
     """HAProxy has a port for each certificate, and `ca` has signed them all."""
 
     shape = {"tenant": "alpha", "resources": "cpus:4;mem:4096;disk:1024"}
-    certificates = {"public": (NAME, "web"), "app": (NAME, "agora-app"),
-                    "agent": (NAME, "agora-agent"),
-                    "master": ("other.test", "agora-master"),
-                    "other app": ("other.test", "agora-app")}
+    certificates = {"public": (NAME, "web/CN=web"),
+                    "name": (NAME, "agora-server/CN=Agora cluster"),
+                    "app": (NAME, "agora-app/CN=Agora app"),
+                    "agent": (NAME, "agora-agent/CN=agent"),
+                    "master": ("other.test", "agora-master/CN=master"),
+                    "other": ("other.test", "agora-server/CN=Agora cluster")}
 
     @classmethod
     def setUpClass(cls):
@@ -119,7 +121,7 @@ class NameTest(ClusterTest):
             address = cls.cluster.reserve()
             cls.ports[kind] = int(address.split(":")[1])
             binds.append(f"bind {address} ssl crt " + str(cls.certify(
-                cls.ports[kind], f"/OU={unit}/CN={name}", "-CA", cls.ca,
+                cls.ports[kind], f"/OU={unit}", "-CA", cls.ca,
                 "-CAkey", f"{cls.ca}.key", "-addext",
                 f"subjectAltName=DNS:{name}")))
         config = cls.cluster.directory / "haproxy.cfg"
@@ -165,18 +167,18 @@ class NameTest(ClusterTest):
             with self.assertRaisesRegex(agora.Error, "mismatch"):
                 self.client_of("master", ca_file=ca_file).apps()
 
-    def test_the_clusters_ca_vouches_for_masters_and_for_the_names_app(self):
-        for kind in "master", "app":
+    def test_the_clusters_ca_vouches_for_masters_and_for_its_name(self):
+        for kind in "master", "name":
             self.client_of(kind, ca_file=self.ca).apps()
-        for kind in "agent", "other app", "public":
+        for kind in "agent", "app", "other", "public":
             with self.assertRaisesRegex(agora.Error, "no master is trusted"):
                 self.client_of(kind, ca_file=self.ca).apps()
 
     def test_a_dead_address_is_tried_once(self):
         self.hosts.insert(0, "127.0.0.2")
         tries = []
-        with serving(tries.append, ("127.0.0.2", self.ports["app"])):
-            client = self.client_of("app", ca_file=self.ca)
+        with serving(tries.append, ("127.0.0.2", self.ports["name"])):
+            client = self.client_of("name", ca_file=self.ca)
             for _ in range(3):
                 client.apps()
                 client._transport.nodes.forget()

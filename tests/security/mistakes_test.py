@@ -6,10 +6,10 @@ from secure import SecureTest
 
 
 class MistakesTest(SecureTest):
-    def test_the_address_of_the_web_ui_names_the_masters_port(self):
-        done = self.tool("status", env={"AGORA_MASTER": "https://host:5050"})
+    def test_a_page_of_the_web_ui_is_no_address(self):
+        done = self.tool("status", env={"AGORA_MASTER": "https://host/ui/"})
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertIn("7050", done.stderr)
+        self.assertIn("https://HOST:PORT", done.stderr)
 
     def test_a_role_without_a_scheduler_is_named(self):
         self.cluster.start_services()

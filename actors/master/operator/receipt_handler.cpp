@@ -64,7 +64,7 @@ status receipt_handler::handle(const operator_call& call,
       = state.access().find(access_keys::receipts, receipt.id()))
     return replay(call, stored->receipt(), receipt);
   if (in_flight_.contains(receipt.id()))
-    return fail(errc::conflict,
+    return fail(errc::timeout,
                 "a request with this idempotency key is in flight; ask again");
   auto& proposals = call.context.out.proposals;
   auto first = proposals.size();

@@ -15,8 +15,8 @@ namespace agora {
 class receipt_handler {
 public:
   /// Answers a repeat from its receipt, or else calls `dispatch`.
-  /// @returns errc::conflict while the first request is in flight, and for a
-  ///          key that another request has used.
+  /// @returns errc::timeout while the first request is in flight, and
+  ///          errc::conflict for a key that another request has used.
   status handle(const operator_call& call,
                 const std::function<status()>& dispatch);
 

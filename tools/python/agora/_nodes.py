@@ -16,7 +16,7 @@ from ._errors import Error, NotFound, Unavailable
 from ._login import SCHEME, Address, Login, address_text, parse_address
 
 MASTER = ("organizationalUnitName", "agora-master")
-APP = ("organizationalUnitName", "agora-app")
+CLUSTER_NAME = ("commonName", "Agora cluster")
 ANSWER_BYTES_LIMIT = 1 << 20
 
 
@@ -119,7 +119,7 @@ class Nodes:
             self._tls = _context(ca, False)
         if ca:
             port.trusts = [*self._trusts(MASTER), *port.trusts,
-                           Trust(_context(ca, True), APP)]
+                           Trust(_context(ca, True), CLUSTER_NAME)]
         port.token = self._login.token
         return port
 

@@ -86,11 +86,6 @@ class Transport:
                     return response.read()
                 except NotApplied:
                     raise
-                except Refused as error:
-                    # The first request with this key may still be in flight.
-                    if may_be_applied and error.code == "conflict":
-                        raise ConnectionError(str(error)) from None
-                    raise
                 except (OSError, HTTPException) as error:
                     may_be_applied = method != "GET" and not is_read
                     if may_be_applied and not key and not is_idempotent:
