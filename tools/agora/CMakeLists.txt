@@ -10,6 +10,7 @@ agora_library(tools/agora_views
           output/log_views.cpp output/work/service_views.cpp output/sharing_views.cpp
           output/work/history_views.cpp output/security_view.cpp
           output/table.cpp output/views.cpp
+          commands/variable_values.cpp
           output/work/job_views.cpp
           output/work/release_views.cpp
           output/demand_views.cpp output/work/health_views.cpp
