@@ -32,6 +32,7 @@ result<principal_ptr> principal_in(const result<http_response>& answer) {
   auto who = std::make_shared<Principal>();
   who->set_name((*body)["name"].text());
   who->set_role((*body)["role"].text());
+  who->set_project((*body)["project"].text());
   for (int i = Principal::Level_MIN; i <= Principal::Level_MAX; ++i)
     if (auto level = static_cast<Principal::Level>(i);
         agora::name_of(level) == (*body)["level"].text())
@@ -56,7 +57,8 @@ void client_identity::ask(const std::string& url, const http_request& request,
   ++in_flight_;
   auto options = with_credentials({}, given->token);
   options.timeout = identity_timeout;
-  client_.send({"GET", url + "/agora/whoami", {}, {}, {}}, std::move(options),
+  client_.send({"GET", url + "/agora/whoami?knowsProjects=true", {}, {}, {}},
+               std::move(options),
                [this, done](const result<http_response>& answer) {
                  --in_flight_;
                  done(principal_in(answer));

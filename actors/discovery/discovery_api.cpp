@@ -9,6 +9,7 @@
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/metrics/metric_text.hpp"
 #include "runtime/security/client_credentials.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/security/security_counters.hpp"
 
 #include <algorithm>
@@ -120,6 +121,14 @@ http_response metrics_answer(const discovery_machine& machine,
             + latency_metrics_text()};
 }
 
+bool is_of_project(const catalog::Service& service,
+                   const project_scope& project) {
+  const auto& app = service.definition();
+  return !project
+         || (app.tenant() == project.tenant && app.owner().empty()
+             && project.contains(app.id()));
+}
+
 http_response forwarded_answer(result<http_response> answer) {
   if (!answer)
     return refusal(503, "The service framework did not answer: "
@@ -144,8 +153,12 @@ void discovery_api::handle(http_request request, const http_reply_ptr& reply,
   if (is_catalog && is_unchecked)
     return identify(request, reply, machine);
   // Each client reads its own part of the catalog.
-  if (auto denied = authorize(request.principal, found.needs(),
-                              is_catalog ? scope_of(request.principal) : ""))
+  auto role = is_catalog ? scope_of(request.principal) : "";
+  auto has_projects = is_catalog && found.route->handler == served::requests;
+  if (auto denied
+      = has_projects
+          ? authorize_in_project(request.principal.get(), found.needs(), role)
+          : authorize(request.principal, found.needs(), role))
     return reply->send(access_response(denied));
   if (found.route == nullptr)
     return reply->send(found.refusal(refusal));
@@ -224,7 +237,8 @@ void discovery_api::read_requests(const http_target& target,
       return reply->send(
         refusal(400, "The parameters are the numbers after, since and until"));
   if (auto service = machine.services().find(name);
-      !service || !is_visible_to(*service, scope_of(who)))
+      !service || !is_visible_to(*service, scope_of(who))
+      || !is_of_project(*service, project_of(who)))
     return reply->send(refusal(404, "Service '" + name + "' does not exist"));
   if (!requests || !requests->is_fed())
     return reply->send(

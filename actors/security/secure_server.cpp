@@ -30,7 +30,8 @@ status use_client_credentials(const server_flags& flags) {
 result<security_ptr> secure_server(const server_flags& flags,
                                    const std::string& host,
                                    const std::vector<node_address>& masters,
-                                   caf::actor_system& system) {
+                                   caf::actor_system& system,
+                                   bool knows_projects) {
   auto credentials = process_credentials();
   if (!credentials)
     return credentials.error();
@@ -58,9 +59,15 @@ result<security_ptr> secure_server(const server_flags& flags,
       return bad;
   }
   keeper.renew_by(remote_issuer(link));
+  auto check = [knows_projects, remote = remote_checker(link).check](
+                 const peer_credential& shown, session::CheckToken more,
+                 const credential_checker::callback& done) {
+    more.set_knows_projects(knows_projects);
+    remote(shown, more, done);
+  };
   return std::make_shared<node_security>(
     std::move(keeper), link,
-    guard_options{.tls = {}, .checker = {}, .http = *http},
+    guard_options{.tls = {}, .checker = {check}, .http = *http},
     key_follower{client});
 }
 

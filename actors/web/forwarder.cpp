@@ -66,7 +66,8 @@ status check_identity(const result<http_response>& info,
 void require_framework(proxy_destination& to, const std::string& framework_id,
                        const principal_ptr& who) {
   // The reason would tell a tenant which ports the master can reach.
-  auto explains = !is_authenticated(who) || who->role().empty();
+  auto explains
+    = !is_authenticated(who) || (who->role().empty() && who->project().empty());
   to.check_target = "/v2/info";
   to.check
     = [framework_id, explains, origin = to.origin](

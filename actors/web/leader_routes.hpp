@@ -20,9 +20,7 @@ struct leader_routes {
     = std::make_shared<http_proxy>(forwarding_limits);
 
   void add(const char* path, const char* methods, permission needs, lane where,
-           const handler& handle) const {
-    routes.add(path, needs, where, at_leader(handle), methods);
-  }
+           const handler& handle) const;
 
   /// It blocks, so it is for a worker.
   mesos::route_handler at_leader(const handler& handle) const;

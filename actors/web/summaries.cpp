@@ -273,6 +273,8 @@ status summarize_credentials(master_reader& reader, const exchange& asked,
     const auto& holder = record.token().principal();
     out.object().key("id").text(holder.id()).key("name").text(holder.name());
     out.key("level").text(name_of(holder.level()));
+    if (holder.has_project())
+      out.key("project").text(holder.project());
     out.key("role").text(holder.role()).key("host").text(holder.address());
     out.key("expires").number(static_cast<double>(holder.expires_ns()) / 1e9);
     out.end();

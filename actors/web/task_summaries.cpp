@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/contract/task_names.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/validation/task_states.hpp"
 
 namespace agora::web {
@@ -207,8 +208,9 @@ status summarize_tasks(master_reader& reader, const exchange& asked,
                 "state must be active, ended or failed");
   task_selection selection{
     asked, static_cast<size_t>(std::min(*limit, task_rows_limit))};
-  auto has_id
-    = !asked.query("agent_id").empty() || !asked.query("task_id").empty();
+  // A scan of the stored state cannot be limited to a project.
+  auto has_id = !asked.query("agent_id").empty()
+                || !asked.query("task_id").empty() || project_of(asked.who());
   if (auto bad
       = (has_id ? select_by_id : select_by_scan)(reader, asked, selection))
     return bad;

@@ -16,6 +16,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/json/json_codec.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include "agora/network/requests.pb.h"
 
@@ -53,6 +54,8 @@ answer describe_client(const exchange& asked) {
   if (const auto& who = asked.who(); is_authenticated(who)) {
     out.key("name").text(who->name()).key("role").text(who->role());
     out.key("level").text(name_of(who->level()));
+    if (who->has_project())
+      out.key("project").text(who->project());
   }
   return uncached_json(out.end().take());
 }
@@ -72,7 +75,8 @@ answer diagnose_cluster(master_reader& reader, const exchange& asked) {
   const doctor::survey leader{[&](session::ToolRequest request) {
     return reader.ask(std::move(request));
   }};
-  auto seen = leader.take(!scope_of(asked.who()).empty());
+  auto seen
+    = leader.take(!scope_of(asked.who()).empty() || project_of(asked.who()));
   if (!seen)
     return seen.error();
   auto found = doctor::diagnose(*seen);
@@ -157,11 +161,14 @@ void add_web_api(router& routes, master_handles& node,
   routes.add("agora/whoami", permission::identify, lane::direct,
              describe_client);
   routes.add("agora/usage", permission::view_cluster, lane::quick,
-             [history = std::make_shared<usage_history>(node)](exchange&) {
-               return uncached_json(history->to_json());
-             });
-  routes.add("agora/exec", permission::operate, lane::attached,
-             std::bind_front(relay_exec, node), "POST");
+             for_projects<mesos::route_handler>(
+               [history = std::make_shared<usage_history>(node)](exchange&) {
+                 return uncached_json(history->to_json());
+               }));
+  routes.add(
+    "agora/exec", permission::operate, lane::attached,
+    for_projects<mesos::route_handler>(std::bind_front(relay_exec, node)),
+    "POST");
   auto sso = std::make_shared<sso_api>(link);
   sso->add_routes(routes);
   const leader_routes leader{routes, node};

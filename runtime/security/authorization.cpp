@@ -5,6 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include <algorithm>
 #include <array>
@@ -71,6 +72,10 @@ status authorize(const session::Principal* who, permission what,
                  std::string_view role) {
   if (who == nullptr || who->level() == access_level::PLAINTEXT)
     return {};
+  // See project_access.hpp.
+  if (auto project = project_of(who);
+      project && what != permission::none && what != permission::identify)
+    return outside_of(project);
   const auto& rule = access_rules.at(static_cast<size_t>(what));
   auto has_level = (rule.levels & any_of(who->level())) != 0;
   if (has_level && (!rule.is_scoped || is_within_role(role, who->role())))
@@ -98,6 +103,8 @@ std::string share_owner(const session::Principal* who) {
   if (who == nullptr)
     return {};
   // Roles have no spaces.
+  if (who->role().empty() && !who->project().empty())
+    return "project " + who->project();
   return who->level() == access_level::EXECUTOR
            ? "executor " + who->container_id()
            : who->role().substr(0, who->role().find('/'));
@@ -110,6 +117,8 @@ session::AuditRecord make_audit_record(const session::Principal& who,
                                        const status& refusal) {
   session::AuditRecord record;
   record.set_principal(who.has_name() ? who.name() : name_of(who.level()));
+  if (!who.project().empty())
+    record.mutable_principal()->append(" (" + who.project() + ")");
   record.set_token_id(who.id());
   record.set_address(who.address());
   record.set_action(std::string{action});

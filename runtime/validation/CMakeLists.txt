@@ -6,5 +6,6 @@ agora_library(runtime/validation
           framework_roles.cpp mesos_rules.cpp required_fields.cpp
           sandbox_file_rules.cpp signal_names.cpp task_states.cpp
           claimed_networks.cpp plain_messages.cpp volume_work.cpp
+          project_reach.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_contract
           agora::runtime_resources)

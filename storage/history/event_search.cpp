@@ -160,7 +160,9 @@ bool query_plan::selects(const Event& event) const {
   auto is_public = kind == Event::AGENT || kind == Event::CLUSTER;
   return kind != Event::EXECUTOR
          && (kind != Event::OPERATOR || context.may_audit)
-         && (is_public || is_within_role(access_scope(event), context.role))
+         && (is_public
+             || (is_within_role(access_scope(event), context.role)
+                 && is_of_project(context.project, event)))
          && fits(query.task_id(), event.task_id())
          && matches_id(query.app(), event.app())
          && matches_id(query.job(), event.job())

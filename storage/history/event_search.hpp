@@ -3,6 +3,7 @@
 #pragma once
 
 #include "storage/history/queries.hpp"
+#include "storage/history/segment_replay.hpp"
 
 namespace agora::history {
 
@@ -36,5 +37,11 @@ inline constexpr size_t answer_page_bytes = size_t{2} << 20;
 
 /// Answers a query of the kind EVENTS.
 status search_events(query_plan& plan, Answer& out);
+
+/// Whether an Event or a Usage is of one of the project's apps or jobs.
+bool is_of_project(const project_scope& project, const auto& item) {
+  return project.has_role(access_scope(item))
+         && (project.contains(item.app()) || project.contains(item.job()));
+}
 
 } // namespace agora::history

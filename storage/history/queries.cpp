@@ -151,6 +151,8 @@ status read_usage_totals(query_plan& plan, const Segment& segment,
 /// @returns whether the row passes the filters.
 bool group_usage(const query_plan& plan, Usage& row) {
   const auto& query = plan.query;
+  if (!is_of_project(plan.context.project, row))
+    return false;
   auto is_visible = is_within_role(access_scope(row), plan.context.role);
   const auto& framework = query.framework_id();
   if (!(framework + query.app() + query.job()).empty()

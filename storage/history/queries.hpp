@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/project_scope.hpp"
 #include "storage/history/segment_replay.hpp"
 
 namespace agora::history {
@@ -30,6 +31,8 @@ struct query_context {
   uint64_t read_limit = uint64_t{2} << 30;
   /// May be null.
   replay_cache* cache = nullptr;
+  /// If it has a group, the caller sees only the apps and jobs in that.
+  project_scope project = {};
 };
 
 /// @returns errc::invalid_argument naming the field; errc::limit_reached if the

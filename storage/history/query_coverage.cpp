@@ -127,7 +127,7 @@ void list_gaps(const query_plan& plan, const segment_catalog& catalog,
     gap.set_from_ns(from);
     gap.set_until_ns(until);
     gap.set_cause(cause);
-    if (!role.empty())
+    if (!role.empty() && plan.context.project.has_role(role))
       gap.set_role(role);
   }
 }

@@ -6,6 +6,8 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/session/session_actor.hpp"
 #include "runtime/security/access_guard.hpp"
+#include "runtime/security/project_access.hpp"
+#include "runtime/base/words.hpp"
 
 #include "agora/volume/external.pb.h"
 
@@ -204,13 +206,12 @@ void send_view(agent_ptr self, session_number number,
 /// The containerizer decides on containers, whose owners it knows.
 status authorize_on_agent(const agent_state& state, const principal_ptr& who,
                           const session::ToolRequest& request) {
-  if (request.has_read_file())
-    return state.owners.authorize_read(
-      who, path_element(request.read_file().framework_id().value()));
+  if (const auto& file = request.read_file(); request.has_read_file())
+    return state.owners.authorize_read(who, join_words({path_element(file.framework_id().value()), path_element(file.task_id().value()), "latest", file.path()}, "/"));
   if (request.has_check_sandboxes())
     return state.owners.authorize_read(who, request.check_sandboxes());
   if (request.has_get_agent_view())
-    return authorize(who, permission::view_cluster);
+    return authorize_in_project(who.get(), permission::view_cluster, scope_of(who));
   return authorize(who, request.has_containers() ? permission::identify
                                                  : permission::administer);
 }

@@ -10,6 +10,8 @@
 #include "runtime/process/listening_ports.hpp"
 #include "runtime/process/tree_usage.hpp"
 #include "runtime/security/authorization.hpp"
+#include "runtime/security/project_access.hpp"
+#include "runtime/validation/project_reach.hpp"
 
 #include <algorithm>
 #include <map>
@@ -100,12 +102,47 @@ const session::Principal* asker_of(const session::ContainerRequest& request) {
   return request.has_principal() ? &request.principal() : nullptr;
 }
 
+/// What a command in the container could use beyond the project.
+std::string reach_of_container(const project_scope& project,
+                               const container_start& what) {
+  const auto& config = *what.config;
+  if (config.volume_work)
+    return "the password of a repository";
+  if (!config.confinement.has_role()
+      || !project.has_role(config.confinement.role()))
+    return "another role";
+  if (config.group_has_host_ipc)
+    return "the host's IPC";
+  for (const auto& tag : what.volumes)
+    if (!project.has_volume(tag.role(), tag.volume()->id))
+      return "the volume " + tag.volume()->id;
+  return reach_of(project, what.command, config.options, config.in_task_group);
+}
+
+status authorize_project(const session::Principal& who, permission what,
+                         const held_container* top) {
+  auto project = project_of(&who);
+  if (top == nullptr || !top->what.config
+      || !project.has_task(top->what.config->task))
+    return outside_of(project);
+  if (auto denied = authorize_in_project(&who, what, top->what.config->scope);
+      denied || what == permission::view_metrics)
+    return denied;
+  // Also for `view`, which is all that attaching to a container's input asks.
+  auto reach = reach_of_container(project, top->what);
+  return reach.empty()
+           ? status{}
+           : refuse_foreign("task " + top->what.config->task, reach);
+}
+
 /// A container that is not known counts as the cluster's.
 status authorize_for(containerizer_ptr self,
                      const session::ContainerRequest& request, permission what,
                      const container_id& id) {
   auto top_id = top_container(id);
   const auto* top = find_container(self, top_id);
+  if (project_of(asker_of(request)))
+    return authorize_project(request.principal(), what, top);
   return authorize_container(
     asker_of(request), what,
     top != nullptr && top->what.config ? top->what.config->scope : "",
@@ -380,8 +417,8 @@ answer_container_request(containerizer_ptr self,
                         + request.kill().id() + request.forward().id()};
   auto err
     = request.has_list()
-        ? authorize(asker_of(request), permission::view_metrics,
-                    request.principal().role())
+        ? authorize_in_project(asker_of(request), permission::view_metrics,
+                               request.principal().role())
         : authorize_for(
           self, request,
           request.has_inspect() ? permission::view : permission::operate,

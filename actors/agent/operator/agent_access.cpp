@@ -3,12 +3,44 @@
 #include "actors/agent/operator/agent_access.hpp"
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
+#include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/task_names.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 #include <algorithm>
 #include <set>
 
 namespace agora {
+
+namespace {
+
+/// @param place The elements of FRAMEWORK/TASK/CONTAINER/FILE, as far as given.
+bool is_project_file(const project_scope& project,
+                     const std::vector<std::string>& place) {
+  if (place.size() < 2)
+    return false;
+  // A pod's files are also below its executor, whose id is that of its
+  // instance.
+  if (!project.has_task(place[1]))
+    return project.has_task(place[1] + ".pod");
+  auto path = origin_of_task(place[1]).path;
+  auto job = path.substr(path.rfind('/'));
+  // The scratch files of restic have the keys of the repository.
+  auto runs_restic = std::ranges::any_of(
+    std::array{backup_jobs::backup, backup_jobs::list, backup_jobs::restore,
+               backup_jobs::load, backup_jobs::verify},
+    [&](const char* name) {
+      return job.starts_with(name);
+    });
+  return !runs_restic || place.size() < 4
+         || (place.size() == 4
+             && (place[3].starts_with("stdout")
+                 || place[3].starts_with("stderr")));
+}
+
+} // namespace
 
 void sandbox_owners::note(const v1::FrameworkInfo& framework) {
   constexpr size_t frameworks_limit = 100'000;
@@ -24,9 +56,13 @@ void sandbox_owners::note(const v1::FrameworkInfo& framework) {
 
 status sandbox_owners::authorize_read(const principal_ptr& who,
                                       const std::string& directory) const {
-  auto found = scopes_.find(directory);
-  return authorize(who, permission::view,
-                   found != scopes_.end() ? found->second : "");
+  auto place = split_words(directory, "/");
+  auto found = scopes_.find(place.empty() ? "" : place[0]);
+  if (auto project = project_of(who);
+      project && (found == scopes_.end() || !is_project_file(project, place)))
+    return outside_of(project);
+  return authorize_in_project(who.get(), permission::view,
+                              found != scopes_.end() ? found->second : "");
 }
 
 status authorize_executor(const principal_ptr& who,
@@ -45,18 +81,20 @@ status authorize_executor(const principal_ptr& who,
 }
 
 void restrict_view(const principal_ptr& who, session::AgentView& view) {
-  if (scope_of(who).empty())
+  auto project = project_of(who);
+  if (scope_of(who).empty() && !project)
     return;
   auto drop = [](auto* list, auto is_hidden) {
     list->erase(std::remove_if(list->begin(), list->end(), is_hidden),
                 list->end());
   };
   auto is_foreign = [&](std::string_view role) {
-    return static_cast<bool>(authorize(who, permission::view, role));
+    return static_cast<bool>(
+      authorize_in_project(who.get(), permission::view, role));
   };
   drop(view.mutable_info()->mutable_resources(), [&](const auto& one) {
     return !one.reservations().empty()
-           && is_foreign(one.reservations().rbegin()->role());
+           && (project || is_foreign(one.reservations().rbegin()->role()));
   });
   drop(view.mutable_frameworks(), [&](const auto& one) {
     return is_foreign(scope_of(one));
@@ -64,12 +102,22 @@ void restrict_view(const principal_ptr& who, session::AgentView& view) {
   std::set<std::string> shown;
   for (const auto& framework : view.frameworks())
     shown.insert(framework.id().value());
-  drop(view.mutable_executors(), [&](const auto& one) {
-    return !shown.contains(one.info().framework_id().value());
-  });
   drop(view.mutable_tasks(), [&](const auto& one) {
-    return !shown.contains(one.summary().framework_id().value());
+    return !shown.contains(one.summary().framework_id().value())
+           || !project.has_task(one.summary().task_id().value());
   });
+  std::set<std::string> executors;
+  for (const auto& task : view.tasks())
+    executors.insert(task.summary().executor_id().value());
+  drop(view.mutable_executors(), [&](const auto& one) {
+    return !shown.contains(one.info().framework_id().value())
+           || (project
+               && !executors.contains(one.info().executor_id().value()));
+  });
+  // A root's roles name its tenants.
+  if (project)
+    for (auto& framework : *view.mutable_frameworks())
+      drop(framework.mutable_roles(), is_foreign);
 }
 
 } // namespace agora

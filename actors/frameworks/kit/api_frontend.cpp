@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/security/project_access.hpp"
 
 namespace agora::kit {
 
@@ -81,7 +82,11 @@ void api_frontend::handle(http_request request, const http_reply_ptr& reply) {
                : fail(errc::invalid_argument, "The URL has a malformed escape");
   auto match = bad ? route_match<api_route>{}
                    : find_http_route(routes_, request.method, target->path);
-  if (auto denied = authorize(request.principal, match.needs(), node_.role))
+  if (auto denied
+      = match.route != nullptr && match.needs() != permission::identify
+          ? authorize_route(request.principal, match.needs(), node_.role,
+                            match.route->handler.run)
+          : authorize(request.principal, match.needs(), node_.role))
     return reply->send(access_response(denied));
   if (match.route == nullptr)
     return reply->send(bad ? message_response(400, text_of(bad))

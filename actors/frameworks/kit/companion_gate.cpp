@@ -3,6 +3,7 @@
 #include "actors/frameworks/kit/companion_gate.hpp"
 
 #include "runtime/metrics/metric_text.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include <utility>
 
@@ -75,10 +76,13 @@ std::vector<api_route> companion_gate::routes() {
   for (size_t i = 0; i < stand_in_routes_.size(); ++i) {
     auto kind = stand_in_routes_[i].handler.kind;
     // The companion audits its changes, and waits for its commits.
-    if (kind != route_kind::local)
-      all.emplace_back(stand_in_routes_[i]).handler
-        = {std::bind_front(&companion_gate::take, this, i),
-           kind == route_kind::stream ? kind : route_kind::direct};
+    if (kind == route_kind::local)
+      continue;
+    auto& handler = all.emplace_back(stand_in_routes_[i]).handler
+      = {std::bind_front(&companion_gate::take, this, i),
+         kind == route_kind::stream ? kind : route_kind::direct};
+    if (serves_projects(stand_in_routes_[i].handler.run))
+      handler.run = for_projects(handler.run);
   }
   return all;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/kit/scheduler_api.hpp"
+#include "runtime/contract/project_scope.hpp"
 
 #include <deque>
 #include <set>
@@ -34,9 +35,11 @@ public:
 
   /// Starts a stream of `types`, or of all events, after the event `last_id`,
   /// or from now. Its header Agora-Resumed says whether none was missed.
+  /// @param project Only the events of its apps and jobs are sent.
   /// @returns false if there are too many streams.
   bool subscribe(const http_reply_ptr& reply, std::set<std::string> types,
-                 std::string_view last_id, std::string peer);
+                 std::string_view last_id, std::string peer,
+                 project_scope project = {});
 
   /// Whether all events after `last_id` are still kept.
   bool resumes_after(std::string_view last_id) const {
@@ -72,14 +75,16 @@ private:
     http_reply_ptr reply;
     std::set<std::string> types;
     std::string peer;
+    project_scope project;
   };
 
   /// The number of events after `last_id`; UINT64_MAX for an unknown id.
   uint64_t missed_after(std::string_view last_id) const;
 
   /// The frames of the newest `count` events, as far as they are of `types`.
-  std::shared_ptr<const std::string>
-  newest(size_t count, const std::set<std::string>& types) const;
+  std::shared_ptr<const std::string> newest(size_t count,
+                                            const std::set<std::string>& types,
+                                            const project_scope& project) const;
 
   void forget_detached();
 

@@ -88,6 +88,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/site_change.cpp api/site_codec.cpp api/routes/site_routes.cpp
           api/site_totals.cpp
           api/change_demands.cpp api/routes/canary_routes.cpp
+          api/project_changes.cpp api/project_routes.cpp
           api/routes/traffic_routes.cpp api/routes/usage_routes.cpp
           api/routes/doctor_routes.cpp api/routes/health_routes.cpp
           api/health_judge.cpp api/change_checks.cpp api/verdict_judge.cpp

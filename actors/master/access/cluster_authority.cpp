@@ -5,11 +5,13 @@
 #include "actors/master/access/cluster_name.hpp"
 #include "actors/master/access/host_rules.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/openssl_handles.hpp"
+#include "runtime/security/project_access.hpp"
 
 namespace agora {
 
@@ -129,23 +131,32 @@ cluster_authority::check(const Principal& asker,
                : result<Principal>{asker};
   if (!who)
     return who.error();
+  auto project = project_of(&*who);
+  if (project && request.has_token() && !request.knows_projects())
+    return fail(errc::permission_denied,
+                "this node takes no token of a project; if it is an agent, a "
+                "balancer or the services' scheduler, upgrade it");
   who->clear_nonce();
   session::TokenInfo info;
   *info.mutable_principal() = *who;
-  auto users = known->users_within(who->role());
+  auto is_of_root = project && project.tenant.empty();
+  // The users of all roles would include those of the tenants.
+  auto users = known->users_within(is_of_root ? "*" : who->role());
+  if (is_of_root)
+    users.merge(known->users_within(default_volume_role));
   users.insert(settings_.default_user);
   info.mutable_principal()->mutable_users()->Assign(users.begin(), users.end());
   if (!request.has_ticket_role())
     return info;
   const auto& role = request.ticket_role();
-  if (auto bad = authorize(
+  if (auto bad = authorize_in_project(
         &*who,
         who->level() == Principal::BALANCER ? permission::read_catalog
                                             : permission::view_metrics,
         is_within_role(who->role(), role) ? who->role() : role);
       bad || who->level() == Principal::PLAINTEXT)
     return bad ? bad : fail(errc::permission_denied, "a ticket needs a token");
-  if (is_within_role(role, who->role()))
+  if (!project && is_within_role(role, who->role()))
     who->set_role(role);
   if (who->level() == Principal::ADMIN)
     who->set_level(Principal::OPERATOR);

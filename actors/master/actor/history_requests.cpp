@@ -3,6 +3,7 @@
 #include "actors/master/actor/history_requests.hpp"
 
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/project_access.hpp"
 #include "storage/history/archive.hpp"
 #include "storage/history/queries.hpp"
 
@@ -20,6 +21,7 @@ query_context context_for(const master_actor_state& state,
                           const principal_ptr& who) {
   const auto& cluster = state.cluster();
   query_context context{.role = scope_of(who)};
+  context.project = project_of(who);
   context.may_audit = !authorize(who, permission::operate, context.role);
   context.applied = {cluster.last_proposed_ns(), state.applied_index};
   context.now_ns = state.leading ? to_nanoseconds(state.clock()) : 0;
@@ -60,7 +62,8 @@ result<history_read> plan_read(const master_actor_state& state,
     return fail(errc::malformed_message,
                 "the query of the history cannot be parsed");
   if (!query.role().empty())
-    if (auto denied = authorize(who, permission::view, query.role()))
+    if (auto denied
+        = authorize_in_project(who.get(), permission::view, query.role()))
       return denied;
   history_read read;
   read.is_slow = request.has_copy_history() || query.kind() != Query::EVENTS;

@@ -4,6 +4,7 @@
 
 #include "runtime/base/words.hpp"
 #include "runtime/security/authorization.hpp"
+#include "runtime/security/project_access.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 
 namespace agora::network {
@@ -59,7 +60,7 @@ std::string unknown_host_problem(const std::string& host) {
 } // namespace
 
 bool network_viewer::sees(const std::string& tenant) const {
-  return !authorize(who, permission::view, tenant);
+  return !authorize_in_project(who.get(), permission::view, tenant);
 }
 
 ipv4 network_viewer::virtual_address(const number_key& key) const {
@@ -155,11 +156,13 @@ Overview network_viewer::overview(const Query& query) const {
       bytes += (*made.add_agents() = describe(agent)).ByteSizeLong();
     return true;
   });
+  auto project = project_of(who);
   auto group = query.name() + (query.name().ends_with('/') ? "" : "/");
   for (const auto& [name, service] : directory.services())
     if ((!query.has_tenant() || name.tenant == query.tenant())
         && (query.name().empty() || (name.name + "/").starts_with(group))
-        && sees(name.tenant) && has_room(context.settings.query_bytes_limit))
+        && sees(name.tenant) && project.contains(name.name)
+        && has_room(context.settings.query_bytes_limit))
       bytes += (*made.add_services() = describe(name)).ByteSizeLong();
   return made;
 }

@@ -9,6 +9,7 @@
 #include "actors/master/notify/channel_requests.hpp"
 #include "actors/master/operator/node_report_table.hpp"
 #include "actors/master/operator/operator_table.hpp"
+#include "actors/master/operator/project_requests.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/named_volumes.hpp"
@@ -47,7 +48,7 @@ struct response_filter {
   const cluster_state& state;
 
   bool sees(std::string_view role) const {
-    return !authorize(&who, permission::view, role);
+    return !authorize_in_project(&who, permission::view, role);
   }
 
   bool sees(const v1::Resource& resource) const {
@@ -324,6 +325,8 @@ status authorize_request(const principal_ptr& who, ToolRequest& request,
     return {};
   if (row == nullptr || doctor::asks_for_logs(request.get_node_reports()))
     return authorize(who, permission::administer);
+  if (project_of(who))
+    return authorize_project_request(*who, row->needs, request, state);
   if (request.has_https())
     return https::check_access(who, request.https());
   if (auto* listing = access_listing_in(request);
@@ -414,7 +417,11 @@ void restrict_response(const session::Principal& who,
       if (agent.has_ticket() && agent.has_node()
           && who.level() != session::Principal::PLAINTEXT)
         agent.set_ticket(authority.agent_ticket(who, agent.node()));
-  if (who.role().empty() || response_filter{who, state}.filter(response))
+  auto project = project_of(&who);
+  if (who.role().empty() && !project)
+    return;
+  if (response_filter{who, state}.filter(response)
+      && (!project || restrict_to_project(project, state, response)))
     return;
   response.clear_response();
   response.mutable_error()->set_code(to_string(errc::permission_denied));

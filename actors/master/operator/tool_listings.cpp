@@ -20,6 +20,7 @@
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
+#include "runtime/contract/project_scope.hpp"
 
 #include <algorithm>
 #include <map>
@@ -102,7 +103,7 @@ void describe_holdings(const agent_record& agent, session::Holdings& out) {
 bool id_matches(const session::GetTasks& query, std::string_view id) {
   return (!query.has_task_id() || query.task_id().value() == id)
          && (!query.has_name()
-             || match_task(query.name(), id) != name_match::none);
+             || match_task(query.name(), id) != name_match::none) && (!query.has_within_project() || project_scope{query.within_project()}.has_task(id));
 }
 
 bool state_matches(const session::GetTasks& query, v1::TaskState state) {
@@ -327,14 +328,13 @@ void tool_listings::tasks(const session::GetTasks& query,
     bytes += one.ByteSizeLong();
   };
   std::set<std::string> visible;
-  if (query.has_within_role())
-    state_.for_each_framework([&](const framework_record& one) {
-      if (is_within_role(scope_of(one.info), query.within_role()))
-        visible.insert(one.id.text());
+  const project_scope project{query.within_project(), query.within_role()};
+  auto is_limited = query.has_within_role() || project;
+  if (is_limited) state_.for_each_framework([&](const framework_record& one) { if (auto scope = scope_of(one.info); is_within_role(scope, query.within_role()) && project.has_role(scope)) visible.insert(one.id.text());
       return true;
     });
   auto is_hidden = [&](const std::string& framework) {
-    return query.has_within_role() && !visible.contains(framework);
+    return is_limited && !visible.contains(framework);
   };
   // Later tasks have the present secrets, and need not be parsed.
   int64_t last_secret_ns = 0;

@@ -7,8 +7,10 @@
 #include "actors/master/security/backup_target.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/security/sso_rules.hpp"
 #include "storage/cluster/access/channel_role.hpp"
 
@@ -20,6 +22,17 @@ using session::Principal;
 
 status bad_request(std::string text) {
   return fail(errc::invalid_argument, std::move(text));
+}
+
+/// A project sees the names of its secrets, and those of the repositories,
+/// which its apps name in `backup.to`.
+bool is_listed_for(const project_scope& project,
+                   const session::AccessRecord& record) {
+  const auto& name = record.secret().name();
+  return !project
+         || (record.has_secret() && project.has_role(record.secret().role())
+             && (project.has_secret(name)
+                 || name.starts_with(backup_jobs::secret_prefix)));
 }
 
 } // namespace
@@ -39,6 +52,15 @@ status check_new_token(const session::CreateToken& wanted) {
   if (level == Principal::OPERATOR && wanted.role() == "*")
     return bad_request("an operator cannot be limited to the role *, which the "
                        "root framework has");
+  if (wanted.has_project() && level != Principal::OPERATOR
+      && level != Principal::VIEWER)
+    return bad_request(
+      "only an operator or a viewer can be limited to a project");
+  if (wanted.has_project() && wanted.role() == "*")
+    return bad_request("a project of the root has no role; leave it out");
+  if (auto bad
+      = wanted.has_project() ? validate_project(wanted.project()) : status{})
+    return bad;
   if (!wanted.name().empty() && !is_token(wanted.name(), "._-@/", 128))
     return bad_request(
       "a token's name has up to 128 letters, digits and ._-@/");
@@ -103,6 +125,9 @@ status create_token(const operator_call& call) {
   const auto& wanted = call.request.create_token();
   if (auto bad = check_new_token(wanted))
     return bad;
+  // An older master would give the token its whole role.
+  if (wanted.has_project() && !call.context.state.supports(feature::projects))
+    return not_upgraded(feature::projects);
   auto info = std::make_shared<session::TokenInfo>();
   auto& claims = *info->mutable_principal();
   auto joins = wanted.level() == Principal::JOIN_AGENT
@@ -115,6 +140,8 @@ status create_token(const operator_call& call) {
     claims.set_level(wanted.level());
     claims.set_id(make_token_id(call.context.wall));
     claims.set_role(wanted.role());
+    if (wanted.has_project())
+      claims.set_project(wanted.project());
     claims.set_is_stored(true);
   }
   auto default_name
@@ -257,6 +284,7 @@ status list_access(const operator_call& call) {
     std::tie(prefix, query)
       = std::pair{access_keys::policies, call.request.get_policies()};
   const auto& access = call.context.state.access();
+  auto project = project_of(call.context.principal_of(call.session));
   auto& out = *call.answer().mutable_access();
   size_t bytes = 0;
   for (const auto& [key, record] : access.range(prefix, query.after())) {
@@ -274,6 +302,8 @@ status list_access(const operator_call& call) {
       continue;
     if (record.secret().role() == https::secret_role
         || role == backup_target_role || role.starts_with(channel_role("")))
+      continue;
+    if (!is_listed_for(project, record))
       continue;
     // get_credentials lists certificates.
     if (record.token().principal().level() == Principal::MASTER)

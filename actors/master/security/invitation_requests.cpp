@@ -36,6 +36,9 @@ status create_invitation(const operator_call& call) {
   const auto& wanted = call.request.create_invitation();
   if (auto bad = check_new_token(wanted))
     return bad;
+  // An older master would give the token its whole role.
+  if (wanted.has_project() && !call.context.state.supports(feature::projects))
+    return not_upgraded(feature::projects);
   if (wanted.level() == Principal::JOIN_AGENT
       || wanted.level() == Principal::JOIN_MASTER)
     return fail(errc::invalid_argument,
@@ -45,6 +48,8 @@ status create_invitation(const operator_call& call) {
   auto& granted = *info->mutable_principal();
   granted.set_level(wanted.level());
   granted.set_role(wanted.role());
+  if (wanted.has_project())
+    granted.set_project(wanted.project());
   granted.set_id(invitation_prefix + encode_hex(secure_random(8)));
   granted.set_name(wanted.name());
   if (wanted.name().empty())

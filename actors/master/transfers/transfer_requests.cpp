@@ -4,6 +4,7 @@
 #include "actors/master/transfers/transfer_handler.hpp"
 #include "actors/master/transfers/undo_planner.hpp"
 #include "runtime/resources/reservations.hpp"
+#include "runtime/security/project_access.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"
 #include "storage/cluster/volume_data.hpp"
 
@@ -20,7 +21,8 @@ status check_transfer_request(const operator_call& call,
   constexpr std::chrono::nanoseconds year = std::chrono::days{365};
   auto who = call.context.principal_of(call.session);
   for (const auto& wanted : asked.start()) {
-    if (auto denied = authorize(who, permission::operate, wanted.role()))
+    if (auto denied
+        = authorize_in_project(who.get(), permission::operate, wanted.role()))
       return denied;
     if (wanted.restores() && (asked.has_drain() || asked.start_size() > 1))
       return fail(errc::invalid_argument, "a restore needs its own request");
@@ -135,7 +137,8 @@ status transfer_handler::get_transfers(const operator_call& call) {
   auto who = context_.principal_of(call.session);
   volume::TransferList list;
   for (const auto& [id, transfer] : context_.state.all_transfers()) {
-    if (auto denied = authorize(who, permission::view, transfer->stored.role()))
+    if (auto denied = authorize_in_project(who.get(), permission::view,
+                                           transfer->stored.role()))
       continue;
     auto& item = *list.add_transfers();
     *item.mutable_transfer() = transfer->stored;
@@ -147,7 +150,7 @@ status transfer_handler::get_transfers(const operator_call& call) {
   context_.state.for_each_agent([&](const agent_record& agent) {
     for (const auto& one : agent.data)
       if (agent.state == cluster::AGENT_GONE
-          && !authorize(who, permission::view, one.role())) {
+          && !authorize_in_project(who.get(), permission::view, one.role())) {
         *list.add_lost() = one.lost();
         auto& data = *list.add_lost_data();
         data.set_role(one.role());

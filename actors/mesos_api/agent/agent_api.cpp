@@ -7,6 +7,7 @@
 #include "actors/mesos_api/agent/agent_views.hpp"
 #include "actors/mesos_api/agent/executor_api.hpp"
 #include "actors/mesos_api/protocol/legacy_json.hpp"
+#include "runtime/security/project_access.hpp"
 
 namespace agora::mesos {
 
@@ -29,11 +30,12 @@ void agent_api::add_routes(router& routes) {
              containers(asked.who()), run_directory_.parent_path(), asked)
                                      : forwards_.feed(asked);
   };
-  routes.add("agora/forward", permission::operate, lane::attached, forward,
-             "POST");
+  routes.add("agora/forward", permission::operate, lane::attached,
+             for_projects<route_handler>(forward), "POST");
   auto add = [&](const char* path, lane where,
                  answer (agent_api::*handle)(exchange&)) {
-    routes.add(path, permission::view, where, std::bind_front(handle, this));
+    routes.add(path, permission::view, where,
+               for_projects<route_handler>(std::bind_front(handle, this)));
   };
   routes.add(
     "api/v1", permission::identify, lane::direct,
@@ -48,8 +50,10 @@ void agent_api::add_routes(router& routes) {
                           return operate(routes, again);
                         });
     });
-  routes.add("agora/logs", permission::view, lane::logs,
-             std::bind_front(&agent_api::poll_logs, this), "POST");
+  routes.add(
+    "agora/logs", permission::view, lane::logs,
+    for_projects<route_handler>(std::bind_front(&agent_api::poll_logs, this)),
+    "POST");
   // Mesos had the names with ".json" up to 1.7.
   for (const auto* path : {"files/browse", "files/browse.json"})
     add(path, lane::bulk, &agent_api::browse);
@@ -64,7 +68,8 @@ void agent_api::add_routes(router& routes) {
         "monitor/statistics.json"})
     routes.add(
       path, permission::view, lane::bulk,
-      [this, is_state = path.starts_with("state")](exchange& asked) -> answer {
+      for_projects<route_handler>([this, is_state = path.starts_with("state")](
+                                    exchange& asked) -> answer {
         auto held = view(asked.who(), is_state);
         if (!held)
           return std::move(held.error());
@@ -82,7 +87,7 @@ void agent_api::add_routes(router& routes) {
                            usage ? *usage : session::ContainerList{});
         }
         return out.finish();
-      });
+      }));
 }
 
 result<session::AgentView> agent_api::view(const principal_ptr& who,

@@ -119,7 +119,9 @@ result<agent_api::place> agent_api::locate(const principal_ptr& who,
     return fail(errc::not_found,
                 "only the files in " + sandboxes_.string() + " are served");
   }
-  if (auto denied = check_owner(who, parts.size() > 1 ? parts[1] : ""))
+  if (auto denied = check_owner(
+        who,
+        parts.empty() ? "" : join_words({parts.begin() + 1, parts.end()}, "/")))
     return denied;
   // The agent makes the directories down to the sandbox; the kernel keeps what
   // follows inside it.

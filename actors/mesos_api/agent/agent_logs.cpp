@@ -7,6 +7,7 @@
 #include "runtime/json/json_stream.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/logs/log_reader.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/validation/task_states.hpp"
 
 #include <sys/stat.h>
@@ -224,9 +225,13 @@ answer agent_api::poll_logs(exchange& asked) {
     return poll.error();
   std::map<std::string, status> refusals;
   for (auto& task : poll->tasks) {
-    auto [refusal, is_new] = refusals.try_emplace(task.key.first);
+    auto place = path_element(task.key.first);
+    // A project has only some of a framework's tasks.
+    if (project_of(asked.who()))
+      place.append("/").append(path_element(task.key.second));
+    auto [refusal, is_new] = refusals.try_emplace(place);
     if (is_new)
-      refusal->second = check_owner(asked.who(), path_element(task.key.first));
+      refusal->second = check_owner(asked.who(), place);
     task.error = refusal->second;
     if (task.error && !is_access_refusal(task.error))
       return task.error;

@@ -9,6 +9,7 @@
 #include "runtime/process/container_names.hpp"
 #include "runtime/process/shim/shim_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -254,7 +255,8 @@ answer container_api::attach_output(exchange& asked, const v1::ContainerID& id,
 
 answer container_api::attach_input(exchange& asked) {
   // Whose container it is shows when it is inspected.
-  if (auto denied = asked.check_access(permission::operate);
+  if (auto denied = authorize_in_project(asked.who().get(), permission::operate,
+                                         scope_of(asked.who()));
       denied && asked.check_access(permission::execute))
     return denied;
   input_stream input{asked};

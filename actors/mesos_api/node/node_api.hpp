@@ -9,6 +9,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include "agora/v1/operator/node.pb.h"
 
@@ -105,15 +106,17 @@ std::optional<http_response> decode_operator_call(const http_request& request,
   if (!call.has_type())
     return text_response(400, "type is missing or unknown");
   const auto& who = request.principal;
-  // An executor has its own container, which its agent looks at.
+  // An executor and a project have their own containers, which the agent
+  // checks.
+  auto is_on_container
+    = Call::Type_Name(call.type()).find("_CONTAINER") != std::string::npos;
   auto is_of_executor
-    = Call::Type_Name(call.type()).find("_CONTAINER") != std::string::npos
-      && who && who->level() == session::Principal::EXECUTOR;
-  if (auto denied
-      = is_of_executor
-          ? status{}
-          : authorize(who, permission_of_call(Call::Type_Name(call.type())),
-                      scope_of(who)))
+    = is_on_container && who && who->level() == session::Principal::EXECUTOR;
+  auto needs = permission_of_call(Call::Type_Name(call.type()));
+  if (auto denied = is_of_executor ? status{}
+                    : is_on_container
+                      ? authorize_in_project(who.get(), needs, scope_of(who))
+                      : authorize(who, needs, scope_of(who)))
     return response_for(denied);
   const auto* field = Call::descriptor()->FindFieldByName(
     ascii_lower(Call::Type_Name(call.type())));

@@ -3,6 +3,7 @@
 #include "actors/mesos_api/protocol/router.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include <cctype>
 
@@ -68,7 +69,9 @@ answer router::route(exchange& asked) {
   if (!path.empty() && (path[0] == "master" || path[0] == "slave(1)"))
     path.erase(path.begin());
   if (const auto* found = take_route(asked)) {
-    if (auto denied = asked.check_access(found->needs))
+    if (auto denied
+        = authorize_route(asked.who(), found->needs, scope_of(asked.who()),
+                          found->handler.handle))
       return denied;
     if (auto refusal = check_method(asked.request, found->methods))
       return *refusal;

@@ -52,13 +52,15 @@ std::string token_table(const session::AccessRecords& list, bool colour) {
              {"ROLE"},
              {"CREATED"},
              {"EXPIRES"},
-             {"HOST"}}};
+             {"HOST"},
+             {"PROJECT"}}};
   for (const auto& record : list.records()) {
     const auto& who = record.token().principal();
     auto add = [&](const auto& rights) {
       out.add({who.id(), who.name(), name_of(rights.level()),
                text_or_dash(rights.role()), human_time(record.at_ns()),
-               human_time(who.expires_ns()), text_or_dash(who.address())});
+               human_time(who.expires_ns()), text_or_dash(who.address()),
+               text_or_dash(who.project())});
     };
     if (!record.token().has_login())
       add(who);
@@ -148,6 +150,7 @@ std::string audit_table(const session::AccessRecords& list, bool colour) {
 
 std::string principal_line(const session::Principal& who) {
   return who.name() + ": " + name_of(who.level()) + " of "
+         + (who.has_project() ? "project " + who.project() + " in " : "")
          + (who.role().empty() ? "the cluster" : who.role()) + ", token "
          + who.id()
          + (who.has_expires_ns() ? ", expires " + human_time(who.expires_ns())

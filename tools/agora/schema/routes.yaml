@@ -97,6 +97,7 @@ parameters:
   replaceFailed: {is: flag, means: Cancel a deployment in the way if it has failed and this corrects it}
   since: {is: time, means: "The `at` of the first answer of a wait; earlier crashes fail no verdict"}
   strict: {is: flag, means: Refuse a definition of which a part would be ignored}
+  knowsProjects: {is: flag, means: "The caller heeds `project`; without this, a project's token gets 403"}
   stuckAfter: {is: count, means: Seconds without progress after which a deployment is stuck}
   recursive: {is: flag, means: End its children too}
   prefix: {is: text, means: Only the jobs whose id begins with this}
@@ -260,7 +261,7 @@ routes:
     POST /agora/obstacles: {name: listObstacles, does: "Says what would keep the definitions of a dry run from working", body: Plan, 200: Obstacles}
     GET /agora/doctor: {name: diagnoseServices, does: Lists findings about the services, takes: [stuckAfter], 200: object}
     GET /agora/doctor/log: {name: getRecentLog, does: Shows the end of the scheduler's log, needs: operate, 200: {keys: {log: [text]}}}
-    GET /agora/whoami: {name: whoami, does: Describes the request's token, needs: identify, 200: {keys: {secure: flag, name: text, role: text, level: text}}}
+    GET /agora/whoami: {name: whoami, does: Describes the request's token, needs: identify, takes: [knowsProjects], 200: {keys: {secure: flag, name: text, role: text, level: text, project: text}}}
     GET /v2/info: {name: getInfo, does: Describes the scheduler, 200: {keys: {name: text, version: text, buildref: text, elected: flag, leader: text, frameworkId: text, marathon_config: object, http_config: object, zookeeper_config: object, event_subscriber: object}}}
     GET /v2/leader: {name: getLeader, does: Shows the active scheduler's address, 200: {keys: {leader: text}}}
     DELETE /v2/leader: {name: abdicate, does: Makes the active scheduler stand by, 200: {keys: {message: text}}}

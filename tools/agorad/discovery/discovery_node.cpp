@@ -72,7 +72,7 @@ result<security_ptr> await_api_security(const discovery_node_settings& settings,
   for (;;) {
     auto security = secure_server(settings.common.security,
                                   settings.common.advertised_at(0).host,
-                                  settings.masters, system);
+                                  settings.masters, system, true);
     if (security || code_of(security.error()) != errc::unreachable)
       return security;
   }

@@ -264,8 +264,9 @@ result<security_ptr> secure_agent(const cluster_node_settings& settings,
   keeper.renew_by(rejoining_issuer(remote_issuer(link), flags, directory,
                                    !*loaded, masters, system));
   auto check = [key = *executor_key, remote = remote_checker(link).check](
-                 const peer_credential& shown, const session::CheckToken& more,
+                 const peer_credential& shown, session::CheckToken more,
                  const credential_checker::callback& done) {
+    more.set_knows_projects(true);
     session::TokenInfo info;
     if (claims_of_token(shown.token).value_or(Principal{}).level()
         != Principal::EXECUTOR)

@@ -137,7 +137,7 @@ result<running_node> start_services(services_node_settings settings,
     node.masters += (node.masters.empty() ? "" : ",") + to_string(master);
   track_masters(settings.masters, settings.masters_file);
   auto security = secure_server(settings.common.security, advertised.host,
-                                settings.masters, system);
+                                settings.masters, system, true);
   if (!security)
     return security.error();
   const auto& managed = framework.driver.managed;

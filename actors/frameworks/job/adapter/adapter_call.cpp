@@ -3,12 +3,15 @@
 #include "actors/frameworks/job/adapter/adapter_call.hpp"
 
 #include "actors/frameworks/job/state/run_queries.hpp"
+#include "runtime/security/project_access.hpp"
 
 namespace agora::jobs {
 
 std::optional<adapted_job> find_adapted(const job_call& call, Origin::Api api,
                                         const std::string& id) {
-  const auto* entry = call.view.jobs.find(id);
+  const auto* entry = agora::project_of(call.request.principal).contains(id)
+                        ? call.view.jobs.find(id)
+                        : nullptr;
   // The API has no name for an id with this character.
   if (entry == nullptr
       || id.find(api == Origin::CHRONOS ? '/' : '.', 1) != std::string::npos)

@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/launch/launch_sample.hpp"
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
+#include "actors/frameworks/job/api/project_jobs.hpp"
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/kit/companion_client.hpp"
 #include "actors/frameworks/kit/placement/demand_codec.hpp"
@@ -142,6 +143,8 @@ void add_site_finding(json_array& list, const std::string& text,
 http_response plan_site(job_call& call, const job_context& before,
                         job_commands dry_run) {
   auto change = read_site(call, before);
+  if (auto denied = check_project_change(call, change))
+    return access_response(denied);
   auto outcomes = dry_run.deploy(change, call.found);
   const auto& objects = call.body["objects"].items();
   json_array errors;
@@ -157,7 +160,8 @@ http_response plan_site(job_call& call, const job_context& before,
   return changes.finish(
     {{"deletes", json_array{}},
      {"secrets", outcomes ? describe_secrets(change) : json_array{}},
-     {"totals", outcomes ? describe_totals(before, change) : json_array{}},
+     {"totals", outcomes && !project_of(call) ? describe_totals(before, change)
+                                              : json_array{}},
      // A new tenant has no role yet that the master could check against.
      {"samples", outcomes && &before == &call.view
                    ? describe_samples(before, change)
@@ -206,6 +210,8 @@ http_response put_jobs(job_call& call) {
     return call.invalid();
   auto change = read_definitions(call.body, call.found);
   call.body = {};
+  if (auto denied = check_project_change(call, change))
+    return access_response(denied);
   auto outcomes = call.commands.deploy(change, call.found);
   if (!outcomes)
     return call.refusal(outcomes.error());
@@ -266,6 +272,8 @@ http_response post_site(job_call& call) {
       || !require_few(call, objects.items()))
     return call.invalid();
   auto is_own = call.body["tenant"].text() == call.view.scope.path;
+  if (auto project = project_of(call); project && !is_own)
+    return access_response(outside_of(project));
   if (call.flag("dryRun"))
     return is_own ? plan_site(call, call.view, call.commands)
                   : plan_new_tenant(call);
@@ -273,6 +281,9 @@ http_response post_site(job_call& call) {
   if (!is_own)
     return message_response(409, "this is the scheduler of another tenant");
   auto change = read_site(call, call.view);
+  if (auto denied = check_project_change(call, change))
+    return access_response(denied);
+
   auto done = call.commands.deploy(change, call.found);
   // The dry run has shown them.
   call.found.warnings.clear();

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/job/api/job_metrics.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
+#include "actors/frameworks/job/api/project_jobs.hpp"
 
 namespace agora::jobs {
 
@@ -14,12 +15,15 @@ job_api::job_api(job_machine& machine, std::string epoch, route_tables adapters)
 
 std::vector<kit::api_route> job_api::routes() {
   using kind = kit::route_kind;
+  auto open = for_projects<decltype(kit::route_handler::run)>;
   // clang-format off
   std::vector<kit::api_route> all{
     {"GET", "agora/job-events", "read_job_events", permission::view,
-     {std::bind_front(&kit::event_hub::open_stream, &events_), kind::stream}},
+     {open(std::bind_front(&kit::event_hub::open_stream, &events_)),
+      kind::stream}},
     {"GET", "agora/job-events/recent", "read_job_events", permission::view,
-     {std::bind_front(&kit::event_hub::list_recent, &events_), kind::direct}},
+     {open(std::bind_front(&kit::event_hub::list_recent, &events_)),
+      kind::direct}},
     {"GET", "metrics", "read_metrics", permission::view_metrics,
      {std::bind_front(&job_api::metrics, this), kind::local}}};
   // clang-format on
@@ -32,12 +36,15 @@ std::vector<kit::api_route> job_api::routes() {
      link.needs,
      {std::bind_front(&job_api::run, this, link), kind::heartbeat}});
   for (auto table : tables_)
-    for (const auto& route : table)
+    for (const auto& route : table) {
       all.push_back({route.methods,
                      route.pattern,
                      route.action,
                      route.needs,
                      {std::bind_front(&job_api::run, this, route)}});
+      if (is_project_route(route))
+        all.back().handler.run = open(all.back().handler.run);
+    }
   return all;
 }
 
@@ -52,6 +59,8 @@ kit::route_result job_api::run(const job_route& route,
   auto is_dry_run = asked.flag("dryRun");
   job_call call{asked, machine_.view(), machine_.parts(),
                 machine_.commands(is_dry_run)};
+  if (auto denied = check_project_route(route, call))
+    return {access_response(denied)};
   auto response = route.handler(call);
   service::add_warning_headers(response, call.found);
   return {.response = std::move(response), .is_dry_run = is_dry_run};

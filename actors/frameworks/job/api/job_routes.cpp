@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
+#include "actors/frameworks/job/api/project_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
 
 namespace agora::jobs::native {
@@ -89,7 +90,8 @@ http_response get_volumes(job_call& call) {
     // An active run retries its tasks with the definition that it began with.
     for (const auto& version : job.versions) {
       auto task = job.definition(version.first).task();
-      if (auto names = service::shared_volumes_of(task); !names.empty())
+      if (auto names = service::shared_volumes_of(task);
+          !names.empty() && project_of(call).contains(id))
         list.add(
           json_object{{"id", id},
                       {"role", task.role()},
@@ -105,10 +107,14 @@ http_response get_job(job_call& call) {
     return message_response(400, text_of(times.error()));
   const auto& jobs = call.view.jobs;
   const auto& job = jobs.all().at(job_id_in(call));
+  auto followers = jobs.graph().children_of(job.id);
+  std::erase_if(followers, [project = project_of(call)](const auto& id) {
+    return !project.contains(id);
+  });
   auto view = job_view(call, job, *times);
   view.set("outcome",
            service::outcome_view(outcome_of_jobs(call.parts, {job.id})));
-  view.set("followers", to_json_array(jobs.graph().children_of(job.id)));
+  view.set("followers", to_json_array(followers));
   view.set("definition", definition_view(job.definition(), call.view.scope));
   return json_response(view);
 }

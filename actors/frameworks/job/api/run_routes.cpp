@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
+#include "actors/frameworks/job/api/project_jobs.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
 
 #include <cmath>
@@ -121,13 +122,14 @@ http_response get_workflow(job_call& call) {
 
 http_response post_run(job_call& call) {
   require_keys(call, {"job", "parameters"});
-  const run_request request{
-    resolve_job_id(call.body["job"].text()).value_or(""),
-    read_run_parameters(call.body["parameters"], call.found),
-    idempotency_key_of(call)};
+  run_request request{resolve_job_id(call.body["job"].text()).value_or(""),
+                      read_run_parameters(call.body["parameters"], call.found),
+                      idempotency_key_of(call)};
   call.found.require(!request.job.empty(), "/job", "must be a job's id");
   if (!call.found.errors.empty())
     return call.invalid();
+  if (auto denied = check_project_run(call, request.job, request.parameters))
+    return access_response(denied);
   auto run = call.commands.start(request);
   auto response = run_response(call, run, 201);
   if (run)
@@ -157,7 +159,8 @@ http_response get_backfills(job_call& call) {
   kit::list_response list{"backfills"};
   const auto& all = call.view.backfills.all();
   for (auto entry = all.rbegin(); entry != all.rend(); ++entry)
-    if (job.empty() || entry->second.job() == job)
+    if ((job.empty() || entry->second.job() == job)
+        && project_of(call).contains(entry->second.job()))
       list.add(backfill_view(call.view, entry->second));
   return list.finish({});
 }
@@ -172,6 +175,8 @@ http_response post_backfill(job_call& call) {
   auto request = read_backfill(call);
   if (!call.found.errors.empty())
     return call.invalid();
+  if (auto denied = check_project_run(call, request.job, request.parameters))
+    return access_response(denied);
   auto made = call.commands.backfill(request, call.found);
   if (!made)
     return call.refusal(made.error());

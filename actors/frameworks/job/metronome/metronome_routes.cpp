@@ -3,6 +3,7 @@
 #include "actors/frameworks/job/metronome/metronome_routes.hpp"
 
 #include "actors/frameworks/job/api/job_metrics.hpp"
+#include "actors/frameworks/job/api/project_jobs.hpp"
 #include "actors/frameworks/job/metronome/metronome_codec.hpp"
 #include "actors/frameworks/job/metronome/metronome_views.hpp"
 #include "actors/frameworks/job/state/run_queries.hpp"
@@ -21,6 +22,9 @@ template <auto Handler>
 http_response with_job(job_call& call) {
   const auto job = find_adapted(call, Origin::METRONOME,
                                 from_metronome_id(call.captures[0]));
+  if (job && kit::is_change(call.request))
+    if (auto denied = check_project_job(call, job->entry.id))
+      return access_response(denied);
   return job ? Handler(call, *job) : unknown("Job", call.captures[0]);
 }
 
@@ -47,6 +51,8 @@ status store(job_call& call, const Job& job) {
 
 /// dcos-metronome fails on `schedules`, so only a client that sent it gets it.
 http_response store_job(job_call& call, const Job& job, int success) {
+  if (auto denied = check_project_change(call, {.deployed = {{job}}}))
+    return access_response(denied);
   if (auto bad = store(call, job))
     return call.refusal(bad);
   auto view = write_metronome_job(job);
@@ -77,7 +83,8 @@ http_response list(job_call& call) {
 http_response post_job(job_call& call) {
   const auto job
     = read_metronome_job(call.body, nullptr, false, call.found).job;
-  if (call.found.errors.empty() && call.view.jobs.find(job.id()) != nullptr)
+  if (call.found.errors.empty() && call.view.jobs.find(job.id()) != nullptr
+      && project_of(call).contains(job.id()))
     return message_response(409, "Job with this id already exists");
   return store_job(call, job, 201);
 }

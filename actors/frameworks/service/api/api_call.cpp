@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/api/change_checks.hpp"
 #include "actors/frameworks/service/api/change_demands.hpp"
 #include "actors/frameworks/service/api/failed_releases.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "runtime/contract/codes.hpp"
@@ -41,6 +42,8 @@ bool api_call::wants_text() const {
 
 http_response api_call::deploy(service_change change,
                                const acceptance& accepted) {
+  if (auto refusal = refuse_project_change(*this, change, found.errors.empty()))
+    return *refusal;
   if (auto refusal = read_options(change))
     return *refusal;
   if (found.errors.empty())

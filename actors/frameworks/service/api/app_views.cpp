@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
 
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
@@ -149,7 +150,8 @@ app_embeds embeds_of(const api_call& call, app_embeds always) {
 }
 
 const service_entry* find_app(const api_call& call, const std::string& id) {
-  const auto* service = call.table().find(id);
+  const auto* service
+    = project_of(call).contains(id) ? call.table().find(id) : nullptr;
   return service != nullptr && service->target() != nullptr
              && !service->is_pod()
            ? service

@@ -3,11 +3,13 @@
 #include "actors/frameworks/service/api/route_table.hpp"
 
 #include "actors/frameworks/definition/api/definition_api.hpp"
+#include "actors/frameworks/service/api/project_routes.hpp"
 #include "actors/frameworks/service/api/routes/canary_routes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/routes/size_routes.hpp"
 #include "actors/frameworks/service/api/routes/usage_routes.hpp"
+#include "runtime/http/request_authentication.hpp"
 
 #include <array>
 
@@ -163,11 +165,16 @@ std::vector<kit::api_route> state_routes(service_machine& machine,
                                          const std::string& epoch) {
   std::vector<kit::api_route> bound;
   for (const auto& route : routes::all) {
-    auto run
-      = [&machine, &epoch, handler = route.handler](const kit::api_call& call) {
-          return run_route(handler,
+    std::function<kit::route_result(const kit::api_call&)> run
+      = [&machine, &epoch, &route](const kit::api_call& call) {
+          if (auto denied = check_project_path(route.action, call,
+                                               machine.view().context.table))
+            return kit::route_result{access_response(denied)};
+          return run_route(route.handler,
                            {call, machine.view(), machine.commands(), epoch});
         };
+    if (is_project_action(route.action))
+      run = for_projects(std::move(run));
     bound.push_back({route.methods,
                      route.pattern,
                      route.action,

@@ -4,10 +4,12 @@
 
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/frameworks/kit/metric_json.hpp"
+#include "actors/frameworks/service/api/project_routes.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/routes/usage_routes.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
 
@@ -33,12 +35,18 @@ void split_pod_suffix(std::vector<std::string>& path) {
 /// Discovery asks this with the tokens of its own clients.
 kit::route_result describe_caller(const kit::api_call& call) {
   const auto& who = call.request.principal;
+  auto project = project_of(call);
+  // An older discovery would give the token its whole role.
+  if (project && !call.flag("knowsProjects"))
+    return {access_response(outside_of(project))};
   json_value body = json_object{{"secure", is_authenticated(who)}};
   if (is_authenticated(who)) {
     body.set("name", who->name());
     body.set("role", who->role());
     body.set("level", agora::name_of(who->level()));
   }
+  if (project)
+    body.set("project", project.group);
   return {json_response(body)};
 }
 
@@ -49,15 +57,17 @@ std::vector<kit::api_route> service_api::routes() {
   auto own = [this](auto member) {
     return std::bind_front(member, this);
   };
+  auto open = for_projects<decltype(kit::route_handler::run)>;
   auto all = state_routes(machine_, epoch_);
   // clang-format off
   all.insert(all.end(), {
     {"GET", "agora/catalog/events", "read_catalog", permission::read_catalog,
      {own(&service_api::open_catalog_stream), kind::stream}},
     {"GET", "v2/events", "read_events", permission::view,
-     {own(&service_api::open_stream), kind::stream}},
+     {open(own(&service_api::open_stream)), kind::stream}},
     {"GET", "agora/events", "read_events", permission::view,
-     {std::bind_front(&kit::event_hub::list_recent, &events_), kind::direct}},
+     {open(std::bind_front(&kit::event_hub::list_recent, &events_)),
+      kind::direct}},
     // The tenant's scheduler decides what the client may do.
     {"GET, POST, PUT, PATCH, DELETE", "tenants/+", "use_tenant",
      permission::identify,
@@ -66,7 +76,7 @@ std::vector<kit::api_route> service_api::routes() {
     {"GET", "agora/hosts", "read_catalog", permission::read_catalog,
      {own(&service_api::list_hosts), kind::local}},
     {"POST", "agora/obstacles", "list_obstacles", permission::operate,
-     {own(&service_api::list_obstacles), kind::local}},
+     {open(own(&service_api::list_obstacles)), kind::local}},
     {"GET", "agora/whoami", "whoami", permission::identify,
      {describe_caller, kind::local}},
     {"GET", "metrics", "read_metrics", permission::view_metrics,
@@ -79,10 +89,10 @@ std::vector<kit::api_route> service_api::routes() {
 
 status service_api::prepare_target(http_target& target) const {
   split_pod_suffix(target.path);
-  return kit::check_flags(target.query,
-                          {"force", "dryRun", "partialUpdate", "rollback",
-                           "scale", "wipe", "recursive", "full", "stopped",
-                           "unhealthy", "pull", "strict", "replaceFailed"});
+  return kit::check_flags(
+    target.query, {"force", "dryRun", "partialUpdate", "rollback", "scale",
+                   "wipe", "recursive", "full", "stopped", "unhealthy", "pull",
+                   "strict", "replaceFailed", "knowsProjects"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {
@@ -98,6 +108,8 @@ kit::route_result service_api::list_obstacles(const kit::api_call& call) const {
   if (!plan || !(*plan)["samples"].is<json_array>())
     return {message_response(
       400, "Post the answer of a dry run with embed=agora; it has `samples`")};
+  if (auto denied = check_project_samples(project_of(call), *plan))
+    return {access_response(denied)};
   if (!masters_.obstacles)
     return {message_response(501, "This scheduler cannot ask the masters")};
   masters_.obstacles(std::move(*plan), call.reply);

@@ -81,7 +81,8 @@ tool_exit show_audit(access_call& call) {
   for (auto& record : *all->mutable_records())
     if (record.at_ns() >= from
         && (!with.refusals || record.audit().has_refusal())
-        && (with.name.empty() || record.audit().principal() == with.name))
+        && (with.name.empty() || record.audit().principal() == with.name
+            || record.audit().principal().starts_with(with.name + " (/")))
       shown.push_back(std::move(record));
   std::ranges::stable_sort(shown, {}, &session::AccessRecord::at_ns);
   auto count = with.limit == 0
@@ -136,6 +137,8 @@ struct access_builder {
       add(token, "create", create_token, "Prints a new token, once."));
     create.option("--name", with.name,
                   "its principal; by default its role or level");
+    create.option("--project", with.project,
+                  "limit it to this group of apps and jobs, such as shop");
     create.choice("--level", with.level,
                   {"admin", "operator", "viewer", "metrics", "balancer"},
                   "what it may do; for a tenant, operator by default");

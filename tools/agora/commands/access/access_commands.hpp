@@ -16,6 +16,7 @@ namespace agora {
 struct access_settings {
   std::string name;
   std::string role;
+  std::string project;
   /// Empty: operator, which then needs a role.
   std::string level;
   std::string join;

@@ -168,9 +168,10 @@ tool_exit create_token(access_call& call) {
   if (!role)
     return report(role.error());
   // A token for everything is never made by leaving a flag out.
-  if (role->empty() && with.join.empty() && with.level.empty())
+  if (role->empty() && with.project.empty() && with.join.empty()
+      && with.level.empty())
     return report(fail(errc::invalid_config,
-                       "token create: name a --tenant or --role, a "
+                       "token create: name a --project, --tenant or --role, a  "
                        "--level for the whole cluster, or --join"));
   if (!with.join.empty() && !with.level.empty())
     return report(
@@ -185,11 +186,25 @@ tool_exit create_token(access_call& call) {
       wanted.set_level(static_cast<session::Principal::Level>(one));
   wanted.set_name(with.name);
   wanted.set_role(*role);
+  if (!with.project.empty())
+    wanted.set_project((with.project.starts_with('/') ? "" : "/")
+                       + with.project);
   if (with.ttl)
     wanted.set_ttl_ns(std::chrono::nanoseconds{*with.ttl}.count());
+  auto wanted_project = wanted.project();
   auto made = call.cluster.ask(std::move(request));
   if (!made)
     return report(made.error());
+  // An older leader ignores the project, and has made a token for much more.
+  if (const auto& got = made->token().principal();
+      got.project() != wanted_project) {
+    session::ToolRequest revocation;
+    revocation.set_revoke(got.id());
+    static_cast<void>(call.cluster.ask(std::move(revocation)));
+    return report(
+      fail(errc::version_mismatch,
+           "tokens for a project need every master to be upgraded"));
+  }
   if (call.tool.json())
     return print_json(made->token());
   std::fputs(principal_line(made->token().principal()).c_str(), stderr);

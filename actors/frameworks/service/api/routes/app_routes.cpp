@@ -4,6 +4,7 @@
 #include "actors/frameworks/service/api/app_filter.hpp"
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/health_judge.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
@@ -139,7 +140,7 @@ void publish_post(const api_call& call, const std::string& id,
 }
 
 http_response list_apps(api_call& call) {
-  return list_matching(call, call.table().services,
+  return list_matching(call, visible_services(call),
                        embeds_of(call, {.counts = true, .deployments = true}));
 }
 
@@ -187,7 +188,8 @@ http_response create_app(api_call& call) {
   auto spec
     = read_app(std::move(call.body), "/", nullptr, false, "", call.found);
   auto id = spec.app().id();
-  if (call.found.errors.empty() && call.table().target_of(id) != nullptr)
+  if (call.found.errors.empty() && call.table().target_of(id) != nullptr
+      && project_of(call).contains(id))
     return message_response(409, "An app with id [" + id + "] already exists.");
   service_change change;
   change.services[id] = std::move(spec);

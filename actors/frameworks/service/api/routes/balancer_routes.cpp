@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/cluster_keys.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/model/published_ports.hpp"
 #include "runtime/base/text_file.hpp"
@@ -170,8 +171,12 @@ http_response get_catalog(api_call& call) {
 
 http_response list_endpoints(api_call& call) {
   list_response services{"services"};
+  auto project = project_of(call);
   for_each_catalog_entry(call.table(), [&](const catalog::Service& entry) {
-    if (!entry.definition().ports().empty())
+    if (!entry.definition().ports().empty()
+        && (!project
+            || (project.contains(entry.definition().id())
+                && entry.definition().owner().empty())))
       services.add(endpoints_view(call, entry));
   });
   json_object more{
@@ -179,7 +184,7 @@ http_response list_endpoints(api_call& call) {
     {"balancers", to_json_array(call.table().balancers, [&](const auto& one) {
        return balancer_view(call, one.first, one.second);
      })}};
-  if (call.table().scope.is_root)
+  if (call.table().scope.is_root && !project)
     more.emplace_back("tenants",
                       to_json_array(call.view.directory.tenants_by_path(),
                                     [](const auto& entry) {

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/published_keys.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
@@ -100,6 +101,8 @@ http_response deploy_definitions(api_call& call) {
                   : call.table().target_of(id) != nullptr
                       || call.table().groups.contains(id))
       existing.insert(id);
+  if (auto refusal = refuse_project_change(call, change, false))
+    return *refusal;
   if (call.request.method == "POST" && call.found.errors.empty()
       && !existing.empty())
     return message_response(409, "'" + *existing.begin() + "' exists already");

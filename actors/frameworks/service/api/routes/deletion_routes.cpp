@@ -1,9 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
 namespace agora::service {
@@ -61,7 +63,8 @@ http_response list_volumes(api_call& call) {
 http_response list_deleted(api_call& call) {
   list_response list{"deleted"};
   for (const auto& [name, record] : find_deleted(call.table(), "/"))
-    list.add(deletion_view(record).set("deletedAt", format_time(name.first)));
+    if (project_of(call).contains(name.second))
+      list.add(deletion_view(record).set("deletedAt", format_time(name.first)));
   return list.finish();
 }
 
@@ -72,6 +75,12 @@ http_response restore_deleted(api_call& call) {
   if (!named.empty() && !version)
     return message_response(
       400, "deletedAt must be a time that `agora app deleted` lists");
+  // Both ids are those of apps then, so neither may be the project's own.
+  if (auto project = project_of(call);
+      !call.parameter("as").empty()
+      && !(project.contains(call.id())
+           && project.contains(resolve_id(call.parameter("as")).value_or(""))))
+    return access_response(outside_of(project));
   auto plan = call.parameter("as").empty()
                 ? plan_restore(call.table(), call.id(), version, call.found)
                 : plan_takeover(
@@ -89,6 +98,8 @@ http_response restore_deleted(api_call& call) {
                                 "'" + *plan.taken.begin()
                                   + "' exists again. Destroy it, and then "
                                     "choose the earlier one with --deleted-at");
+  if (auto refusal = refuse_project_change(call, plan.change, true))
+    return *refusal;
   for (const auto& id : plan.taken)
     call.found.warn(id, "exists again, and stays as it is");
   if (!plan.reservations.empty()

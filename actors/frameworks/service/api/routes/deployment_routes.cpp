@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/api/job_outcome.hpp"
 #include "actors/frameworks/service/api/app_views.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/canary_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/verdict_judge.hpp"
@@ -110,10 +111,11 @@ json_value offer_statistics(const launch_demand& demand) {
 } // namespace
 
 http_response list_deployments(api_call& call) {
-  return json_response(
-    to_json_array(call.table().deployments, [&](const auto& entry) {
-      return deployment_view(call, entry.second);
-    }));
+  json_array views;
+  for (const auto& [id, which] : call.table().deployments)
+    if (has_deployment(project_of(call), which))
+      views.push_back(deployment_view(call, which));
+  return json_response(std::move(views));
 }
 
 http_response cancel_deployment(api_call& call) {
@@ -209,7 +211,8 @@ http_response list_queue(api_call& call) {
   const auto& demands = call.view.launches.demands();
   for (const auto& [key, demand] : demands) {
     // Clients expect one item for each service.
-    if (key.is_old && demands.contains({key.service}))
+    if ((key.is_old && demands.contains({key.service}))
+        || !project_of(call).contains(key.service))
       continue;
     const auto& service = *call.table().find(key.service);
     const auto* wanted

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/findings.hpp"
 #include "actors/frameworks/service/api/health_judge.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "runtime/base/recent_log.hpp"
 #include "runtime/contract/program_build.hpp"
@@ -156,7 +157,7 @@ http_response diagnose_services(api_call& call) {
   doctor::Diagnosis found;
   const auto& table = call.table();
   health_judge judge{call.view, timestamp{seconds} * 1000};
-  for (const auto& [id, service] : table.services) {
+  for (const auto& [id, service] : visible_services(call)) {
     const service_examiner examiner{call, service, judge, found};
     if (const auto* spec = table.effective_spec(service)) {
       examiner.examine_health();
@@ -165,8 +166,10 @@ http_response diagnose_services(api_call& call) {
     }
     examiner.examine_deployment();
   }
-  examine_balancer_versions(call, found);
-  examine_forwarding(call, found);
+  if (!project_of(call)) {
+    examine_balancer_versions(call, found);
+    examine_forwarding(call, found);
+  }
   doctor::rank_findings(found);
   return {200, {{"Content-Type", "application/json"}}, to_json_answer(found)};
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
@@ -158,7 +159,8 @@ http_response create_group(api_call& call) {
   auto id = read_body(call, change);
   auto exists = id == "/" ? !call.table().services.empty()
                           : call.table().groups.contains(id);
-  if (call.found.errors.empty() && exists)
+  if (call.found.errors.empty() && exists
+      && project_of(call).contains_group(id))
     return message_response(
       409,
       "Group " + id + " is already created. Use PUT to change this group.");

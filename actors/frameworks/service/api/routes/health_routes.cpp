@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/verdict_judge.hpp"
 #include "actors/frameworks/service/deployment/image_pins.hpp"
@@ -83,10 +84,13 @@ http_response list_health(api_call& call) {
     groups.emplace_back(id);
   else
     return explain_missing(call);
+  auto project = project_of(call);
   for (const auto& entry : entries_below(table.services, id))
-    add(entry.second);
+    if (project.contains(entry.first))
+      add(entry.second);
   for (const auto& entry : entries_below(table.groups, id))
-    groups.emplace_back(entry.first);
+    if (project.contains_group(entry.first))
+      groups.emplace_back(entry.first);
   return list.finish({{"groups", std::move(groups)},
                       {"warningsPending", std::move(pending)},
                       {"at", format_time(call.now() + 1)}});

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 
 #include <algorithm>
@@ -49,7 +50,9 @@ http_response get_info(api_call& call) {
     {"event_subscriber",
      json_object{
        {"type", "http_callback"},
-       {"http_endpoints", to_json_array(call.table().callbacks.urls())}}}});
+       {"http_endpoints", project_of(call)
+                            ? json_array{}
+                            : to_json_array(call.table().callbacks.urls())}}}});
 }
 
 http_response get_leader(api_call& call) {

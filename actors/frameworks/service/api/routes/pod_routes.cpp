@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/health_judge.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
@@ -15,7 +16,7 @@ namespace {
 template <class View>
 http_response all_pods(const api_call& call, View view) {
   json_array pods;
-  for (const auto& [id, service] : call.table().services)
+  for (const auto& [id, service] : visible_services(call))
     if (service.target() != nullptr && service.is_pod())
       pods.push_back(view(service));
   return json_response(std::move(pods));
@@ -100,7 +101,8 @@ http_response get_pod(api_call& call) {
 http_response create_pod(api_call& call) {
   auto spec = read_pod(std::move(call.body), "/", "", call.found);
   if (call.found.errors.empty()
-      && call.table().target_of(spec.app().id()) != nullptr)
+      && call.table().target_of(spec.app().id()) != nullptr
+      && project_of(call).contains(spec.app().id()))
     return message_response(409, "A pod with id [" + spec.app().id()
                                    + "] already exists.");
   return deploy_pod(call, std::move(spec));

@@ -1,12 +1,15 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/failed_releases.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/site_change.hpp"
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "runtime/http/request_authentication.hpp"
+#include "runtime/validation/project_reach.hpp"
 
 namespace agora::service {
 
@@ -17,6 +20,32 @@ json_value listed_object(const std::string& kind, const std::string& id,
   json_value object = json_object{{"kind", kind}, {"id", id}};
   object.set("fields", std::move(fields));
   return object;
+}
+
+/// A rule can match any host and path, so a project may only keep or remove
+/// one.
+std::optional<http_response> refuse_project_site(const api_call& call) {
+  auto project = project_of(call);
+  const auto& table = call.table();
+  if (!project)
+    return std::nullopt;
+  for (const auto& object : call.body["objects"].items())
+    if (!project.contains_group(object["id"].text()))
+      return access_response(outside_of(project));
+  if (call.body["tenant"].text() != table.scope.path)
+    return access_response(outside_of(project));
+  auto change = read_site_change(call.body, table, call.flag("stopped"));
+  for (const auto& [id, rule] : change.rules) {
+    if (auto denied = check_project_service(project, table, id))
+      return access_response(denied);
+    if (auto kept = table.rules.find(id);
+        rule
+        && (kept == table.rules.end() || kept->second.acl() != rule->acl()))
+      return access_response(
+        refuse_reach(id, "a routing rule, which Compose makes of port 80; give "
+                         "it domains, or x-agora.domains"));
+  }
+  return refuse_project_change(call, change.definitions, change.errors.empty());
 }
 
 /// A tenant's objects are checked before the tenant is created, or before it
@@ -52,6 +81,9 @@ http_response plan_site(const api_call& call) {
                        is_new ? nullptr : &call.view.context);
   if (replaces)
     plan.set("replacesFailed", true);
+  // They count the other groups, and name their roles.
+  if (project_of(call))
+    plan.set("totals", json_array{});
   return json_response(plan.set("frameworkId", call.view.context.framework_id));
 }
 
@@ -106,10 +138,12 @@ http_response get_site(api_call& call) {
   if (call.view.orphans.is_recovering())
     return unavailable(recovering_text);
   list_response list{"objects"};
+  auto project = project_of(call);
   for (const auto& [id, group] : table.groups)
-    if (id != "/" || !group.dependencies().empty())
+    if ((id != "/" || !group.dependencies().empty())
+        && project.contains_group(id))
       list.add(listed_object("group", id, site_fields_of(group)));
-  for (const auto& [id, service] : table.services) {
+  for (const auto& [id, service] : visible_services(call)) {
     const auto* spec = service.target();
     if (spec == nullptr)
       continue;
@@ -122,7 +156,8 @@ http_response get_site(api_call& call) {
     list.add(object);
   }
   for (const auto& [id, rule] : table.rules)
-    list.add(listed_object("rule", id, site_fields_of(rule)));
+    if (project.contains(id))
+      list.add(listed_object("rule", id, site_fields_of(rule)));
   return list.finish({{"tenant", table.scope.path}});
 }
 
@@ -130,6 +165,8 @@ http_response apply_site(api_call& call) {
   if (!call.found.require(call.body["objects"].is<json_array>(), "/objects",
                           "must be an array"))
     return call.invalid();
+  if (auto refusal = refuse_project_site(call))
+    return *refusal;
   // A dry run has the warnings in its body, each with its object.
   call.found.warnings.clear();
   if (call.dry_run())

@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/app_views.hpp"
 #include "actors/frameworks/service/api/pod_views.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "runtime/http/request_authentication.hpp"
 
 #include <algorithm>
 
@@ -151,7 +153,7 @@ http_response task_list(const api_call& call, const Entries& entries) {
 } // namespace
 
 http_response list_tasks(api_call& call) {
-  return task_list(call, call.table().services);
+  return task_list(call, visible_services(call));
 }
 
 http_response list_app_tasks(api_call& call) {
@@ -206,6 +208,10 @@ http_response kill_tasks(api_call& call) {
     if (name.instance.empty())
       return message_response(400, "Invalid task id '" + id.text() + "'.");
     const auto* service = find_app(call, name.service);
+    if (auto denied = service != nullptr ? check_project_service(
+                        project_of(call), call.table(), name.service)
+                                         : status{})
+      return access_response(denied);
     name.instance = instance_named(call, name.instance);
     if (service != nullptr && service->instances.contains(name.instance))
       victims[name.service].insert(name.instance);

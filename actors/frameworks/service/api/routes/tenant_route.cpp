@@ -4,6 +4,7 @@
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/security/project_access.hpp"
 
 #include <algorithm>
 
@@ -58,8 +59,12 @@ kit::route_result forward_to_tenant(const service_parts& view,
     return {unavailable("The master has not listed the tenants yet")};
   const auto* tenant = find_tenant(view, name);
   auto role = tenant != nullptr ? tenant->lineage().declaration().role() : "";
-  if (auto denied
-      = authorize(request.principal, permission::view_metrics, role);
+  // The empty role would be that of the root's projects.
+  if (auto project = agora::project_of(request.principal);
+      project && project.tenant.empty())
+    return {access_response(outside_of(project))};
+  if (auto denied = authorize_in_project(request.principal.get(),
+                                         permission::view_metrics, role);
       denied && authorize(request.principal, permission::read_catalog, role))
     return {access_response(denied)};
   if (tenant == nullptr)

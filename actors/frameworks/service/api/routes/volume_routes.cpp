@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/shared_volumes.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
@@ -54,7 +55,7 @@ json_value volume_user_view(const api_call& call, const Spec& spec,
 
 http_response list_volume_users(api_call& call) {
   list_response list{"users"};
-  for (const auto& [id, service] : call.table().services) {
+  for (const auto& [id, service] : visible_services(call)) {
     const auto& spec = service.last_spec();
     if (!shared_volumes_of(spec.app()).empty())
       list.add(volume_user_view(
