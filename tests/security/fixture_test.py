@@ -102,6 +102,22 @@ def write_executor(archive):
             cluster.start(node)
 
 
+def write_projects(archive):
+    """Makes a fixture with a project's token, and two groups' secrets."""
+    with Cluster(secure=True, agents=0) as cluster:
+        home = cluster.directory
+        (home / "shop.token").write_text(
+            cluster.agora("token", "create", "--project", "shop"))
+        for name in "shop/key", "other/key":
+            subprocess.run(
+                [BIN / "agora", "--master", cluster.master_list, "secret",
+                 "set", name], input=b"x", env=cluster.environment, check=True)
+        cluster.kill("master1")
+        subprocess.run(
+            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
+             "--exclude=LOG*", "-C", home, "master1", "shop.token"], check=True)
+
+
 class FixtureTest(unittest.TestCase):
     def unpack(self, archive):
         cluster = Cluster(
@@ -124,6 +140,16 @@ class FixtureTest(unittest.TestCase):
 
     def read(self, cluster, name):
         return (cluster.directory / name).read_text().strip()
+
+    def test_token_of_a_project(self):
+        cluster = self.unpack(FIXTURES / "projects-24.tar.xz")
+        cluster.start("master1")
+        cluster.leader()
+        shop = "--token-file", cluster.directory / "shop.token"
+        self.assertIn("other/key", cluster.agora("secret", "list"))
+        names = cluster.agora(*shop, "secret", "list")
+        self.assertIn("shop/key", names)
+        self.assertNotIn("other/key", names)
 
     def test_certificates_of_apps(self):
         cluster = self.unpack(FIXTURES / "https-1.tar.xz")
