@@ -50,7 +50,7 @@ class ApiTest(SecureTest):
     def standby(self):
         leader = self.cluster.leader()
         return self.cluster.http[
-            next((one for one in self.cluster.masters if one != leader), leader)]
+            next(one for one in self.cluster.masters if one != leader)]
 
     def ask(self, line, body=None, token="", node=None, key=None):
         """The token "" is the administrator's, and None is none."""

@@ -37,7 +37,8 @@ class ChangesTest(ApiTest):
             "level": "VIEWER", "name": "guest"})["token"]
         made = self.call("POST login", token=invitation)
         self.assertCode(404, "not_found", "POST login", token=invitation)
-        self.assertIn("guest: viewer", self.agora("whoami", token=made["token"]))
+        self.assertIn("guest: viewer",
+                      self.agora("whoami", token=made["token"]))
         self.assertCode(404, "not_found", "DELETE tokens/mistyped")
         self.call(f"DELETE tokens/{made['principal']['id']}")
         self.assertFails("token", "whoami", token=made["token"])
@@ -124,7 +125,8 @@ class ChangesTest(ApiTest):
                                          "fields": ["hosts"]})
         self.assertIn("a.example", self.agora("policy", "list", "-o", "json"))
         self.call("DELETE policies/web")
-        self.assertNotIn("a.example", self.agora("policy", "list", "-o", "json"))
+        self.assertNotIn("a.example",
+                         self.agora("policy", "list", "-o", "json"))
         self.call("PUT notifications/ops", {
             "format": "webhook", "url": "http://127.0.0.1:1/"})
         self.assertIn("ops", self.agora("notify", "list"))

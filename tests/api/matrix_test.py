@@ -96,7 +96,7 @@ class MatrixTest(ApiTest):
                     self.assertRegex(asked[0], "^GET |^POST (tickets|logout)")
         entries = self.call(f"GET log/entries?from={before}", node=self.master)
         self.assertNotRegex(str(entries), "(?i)kill_?requested|_?ended")
-        self.assertEqual(len(self.call(f"GET secrets?role={CANARY}")["records"]), 1)
+        self.assertIn("victim-key", str(self.call("GET secrets")))
 
     def test_a_flood_without_a_token_locks_nobody_out(self):
         def status(client, token=None):

@@ -27,7 +27,8 @@ class OnePort:
         with concurrent.futures.ThreadPoolExecutor(1) as own_thread:
             own_thread.submit(self._listen_alone).result()
         self.address = f"localhost:{self._listener.getsockname()[1]}"
-        self.enter = ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self._network}"]
+        self.enter = ["nsenter",
+                      f"--net=/proc/{os.getpid()}/fd/{self._network}"]
         threading.Thread(target=self._accept, daemon=True).start()
 
     def _listen_alone(self):

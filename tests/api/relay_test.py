@@ -163,13 +163,14 @@ class RelayTest(ApiTest):
                   if self.cluster.http[one] == laptop.port.target]
 
         def resident_kib():
-            return int(re.search(r"VmRSS:\s*(\d+)", pathlib.Path(
-                f"/proc/{self.cluster.process(name).pid}/status").read_text())[1])
+            status = f"/proc/{self.cluster.process(name).pid}/status"
+            return int(re.search(r"VmRSS:\s*(\d+)",
+                                 pathlib.Path(status).read_text())[1])
 
         before, most = resident_kib(), 0
         with subprocess.Popen(
-                [*laptop.port.enter, "agora", "exec", "/web", "--", "head", "-c",
-                 "300M", "/dev/zero"], env=laptop.env,
+                [*laptop.port.enter, "agora", "exec", "/web", "--", "head",
+                 "-c", "300M", "/dev/zero"], env=laptop.env,
                 stdout=subprocess.PIPE) as reader:
             size = len(reader.stdout.read(1))
             # The master works on while nobody reads.

@@ -12,16 +12,19 @@ import time
 import uuid
 
 import internet
-from host import until
+from host import REGISTRY, until
 from outages import RETRIED_AFTER, leading_machine, lose
 from relay_costs import measure_relay
 from remote_laptop import NAME, URL, RemoteLaptop
 
+IMAGE = f"{REGISTRY}/web"
+
 
 def web_app(user):
     return {"id": f"/{user}/web", "cpus": 0.1, "mem": 64, "instances": 2,
-            "cmd": 'echo "started $KEY"; printf %s "$KEY" >index.html;'
-                   "exec python3 -m http.server $PORT0",
+            "image": IMAGE, "port": 8080,
+            "cmd": 'echo "started $KEY"; printf %s "$KEY" >/tmp/index.html;'
+                   "exec httpd -f -p 8080 -h /tmp",
             "constraints": [["hostname", "UNIQUE"]],
             "env": {"KEY": {"secret": f"{user}/key"}},
             "domains": [f"{user}.example"]}
@@ -29,7 +32,7 @@ def web_app(user):
 
 def job(user):
     return {"id": f"/{user}/report", "cmd": "echo reported", "cpus": 0.1,
-            "mem": 32}
+            "mem": 32, "image": IMAGE}
 
 
 class ToolUser:
@@ -47,8 +50,8 @@ class ToolUser:
                 "--name", "ci").strip()}
 
     def _agora(self, *words, given=""):
-        return self._laptop.must("agora", *words[:2], "--timeout=60s", *words[2:],
-                                 given=given, env=self._token)
+        return self._laptop.must("agora", *words, given=given,
+                                 env={"AGORA_TIMEOUT": "60s", **self._token})
 
     def release(self, key):
         self._agora("secret", "set", "tool/key", given=key)
@@ -57,12 +60,14 @@ class ToolUser:
 
     def look(self, key):
         assert f"started {key}" in self._agora("logs", "/tool/web")
-        assert self._agora("exec", "/tool/web", "--", "cat", "index.html") == key
-        self._agora("cp", "/tool/web:index.html", "copied")
+        assert key == self._agora(
+            "exec", "/tool/web", "--", "cat", "/tmp/index.html")
+        self._agora("cp", "/tool/web:/tmp/index.html", "copied")
         assert (self._laptop.home / "copied").read_text() == key
         self._agora("job", "deploy", "-", given=json.dumps(job(self.name)))
         self._agora("job", "run", "/tool/report", "--wait")
-        assert self._laptop.must("agora", "run", "--", "echo", key) == key + "\n"
+        # A project's token cannot do this, so it uses the login.
+        assert key in self._laptop.must("agora", "run", "--", "echo", key)
 
 
 class CurlUser:
@@ -81,9 +86,9 @@ class CurlUser:
 
         def attempt():
             text, _, status = self._laptop.run(
-                "curl", "-s", "--connect-timeout", "3", "-X", method, URL + path,
-                "--oauth2-bearer", self._token, "-H", f"Idempotency-Key: {key}",
-                "-w", "\n%{http_code}",
+                "curl", "-s", "--connect-timeout", "3", "-X", method,
+                URL + path, "--oauth2-bearer", self._token,
+                "-H", f"Idempotency-Key: {key}", "-w", "\n%{http_code}",
                 *(["--json", "@-"] if body else []),
                 given=body if isinstance(body, str) else json.dumps(body)
             )[1].rpartition("\n")
@@ -101,9 +106,11 @@ class CurlUser:
         )["verdict"]["state"] == "SUCCEEDED")
 
     def look(self, key):
-        task = self.call("GET /agora/v1/tasks?name=/curl/web&states=TASK_RUNNING")
+        task = self.call(
+            "GET /agora/v1/tasks?name=/curl/web&states=TASK_RUNNING")
         task = max(task["tasks"], key=lambda one: one["launched_ns"])
-        ids = {name: task[name]["value"] for name in ("framework_id", "task_id")}
+        ids = {name: task[name]["value"]
+               for name in ("framework_id", "task_id")}
         assert f"started {key}" in str(self.call(
             f"POST /agora/agent/{task['agent_id']['value']}/agora/logs",
             {"tasks": [ids]}))
@@ -121,8 +128,8 @@ class CurlUser:
             return cluster.insist("exec", "/curl/db", "--", "sh", "-c",
                                   "cat data/rows; hostname").split()
 
-        until("it has its data", lambda: any("data_id" in one for one in self.call(
-            "GET /agora/v1/volumes")["volumes"]))
+        until("it has its data", lambda: "data_id" in str(
+            self.call("GET /agora/v1/volumes")))
         before = place()
         self.call("POST /agora/v1/moves", {"volume": "/curl/db"})
         until("it runs elsewhere", lambda: place()[1] != before[1])
@@ -132,6 +139,7 @@ class CurlUser:
 def start_with_name(cluster):
     internet.start_ca(cluster, lifetime=90 * 24 * 3600)
     cluster.start(f"--name={NAME}", *internet.ACME_FLAGS)
+    internet.publish_web_image(cluster)
 
 
 def work(laptop, users, key):

@@ -25,7 +25,8 @@ def medians(attempts, rounds):
 
 
 def describe(figures, unit):
-    return ", ".join(f"{name} {one:.1f}" for name, one in figures.items()) + unit
+    return ", ".join(f"{name} {one:.1f}"
+                     for name, one in figures.items()) + unit
 
 
 def measure_requests(cluster):
@@ -45,7 +46,8 @@ def measure_requests(cluster):
             (host.address, port), *more)
 
         def ask():
-            link.request("GET", path, None, {"Authorization": f"Bearer {token}"})
+            link.request("GET", path, None,
+                         {"Authorization": f"Bearer {token}"})
             answer = link.getresponse()
             assert answer.read() and answer.status == 200
         return ask
@@ -79,7 +81,8 @@ def measure_relay(cluster, laptop):
 
         return {
             "directly": running(inside, cluster.master_list),
-            "5050": running(inside, f"https://{cluster.masters[2].address}:5050"),
+            "5050": running(inside,
+                            f"https://{cluster.masters[2].address}:5050"),
             "443": running(lambda command: laptop.start(
                 *map(str, command), stdout=subprocess.DEVNULL), URL)}
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""A computer outside, which reaches only port 443, through a cloud's 1:1 NAT."""
+"""A computer that reaches only port 443, through a cloud's 1:1 NAT."""
 import logging
 import ssl
 import subprocess

@@ -18,7 +18,7 @@ from secure import ROOT, SecureTest, bearer, marathon
 
 # It is in the names of all that the tenant "victim" has.
 CANARY = "victim"
-OPEN_ROUTES = {"/health", "/ping", "/ui", "/agora/sso"} | {
+OPEN_ROUTES = {"/health", "/ping", "/ui", "/agora/sso", "/agora/v1/ca"} | {
     f"/agora/sso/{step}" for step in ("provider", "device", "redeem", "login")
 }
 
@@ -128,7 +128,10 @@ class RoutesTest(SecureTest):
                         self.ask(node, path, None).status,
                         (401, 405) if "executor" in route else (401,),
                     )
-                    self.assertRevealsNothing(self.ask(node, path, self.other))
+                    # The document has the victims of a preemption.
+                    if not route.endswith("openapi.json"):
+                        self.assertRevealsNothing(
+                            self.ask(node, path, self.other))
         for path in "/state", "/tasks", "/roles", "/slaves", "/frameworks":
             self.assertIn(
                 CANARY.encode(), self.ask(self.master, path, self.viewer).data

@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 from urllib.parse import quote, urlencode
 
 from ._answers import Json, NotApplied, check
-from ._errors import Error, NotFound, OutcomeUnknown, Refused, Unavailable
+from ._errors import Error, NotFound, OutcomeUnknown, Unavailable
 from ._nodes import Nodes
 
 T = TypeVar("T")
