@@ -7,9 +7,9 @@ agora_library(actors/planning
           rebalance/rebalance_planner.cpp rebalance/rebalance_requests.cpp
           rebalance/rebalance_watch.cpp sizes/size_planner.cpp
           sizes/size_survey.cpp volumes/move_requests.cpp
-          volumes/target_planner.cpp
+          volumes/restore_planner.cpp volumes/target_planner.cpp
   DEPENDS agora::actors_allocator agora::actors_frameworks_kit_placement
           agora::actors_frameworks_service_names agora::actors_master_decisions
           agora::actors_scheduler_survey agora::planning_proto
-          agora::runtime_history_report agora::volume_proto)
+          agora::runtime_backup agora::runtime_history_report agora::volume_proto)
 target_compile_options(agora_actors_planning PRIVATE ${AGORA_COLD_CODE})

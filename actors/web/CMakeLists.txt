@@ -19,6 +19,7 @@ agora_library(actors/web ACTORS
           leader_routes.cpp
           planning_access.cpp
           planning_routes.cpp
+          restore_route.cpp
           scheduler_access.cpp
           secret_summaries.cpp
           sso_api.cpp

@@ -18,7 +18,7 @@ bool is_for_projects(std::string_view path) {
      "agora/demands", "agora/changed-secrets", "agora/reservations",
      "agora/roles", "agora/tasks", "agora/history", "agora/doctor",
      "agora/app-doctor", "agora/network", "agora/services", "agora/agent",
-     "agora/v1/advice", "agora/v1/moves", "services"});
+     "agora/v1/advice", "agora/v1/moves", "agora/v1/restores", "services"});
   return std::ranges::count(paths, path) > 0;
 }
 

@@ -9,6 +9,7 @@
 #include "actors/web/destinations.hpp"
 #include "actors/web/history_route.hpp"
 #include "actors/web/planning_routes.hpp"
+#include "actors/web/restore_route.hpp"
 #include "actors/web/scheduler_access.hpp"
 #include "actors/web/sso_api.hpp"
 #include "actors/web/summaries.hpp"
@@ -207,6 +208,8 @@ void add_web_api(router& routes, master_handles& node,
              serve_zone_drill);
   leader.add("agora/v1/moves", "POST", permission::operate, lane::bulk,
              serve_move);
+  leader.add("agora/v1/restores", "POST", permission::operate, lane::bulk,
+             serve_restore);
   // The scheduler decides on more than `view`, by the ticket.
   leader.add("agora/v1/rebalance", "GET, POST, DELETE", permission::view,
              lane::bulk, serve_rebalance);

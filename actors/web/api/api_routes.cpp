@@ -10,6 +10,7 @@
 #include "agora/notify/channels.pb.h"
 #include "agora/planning/requests.pb.h"
 #include "agora/volume/external_requests.pb.h"
+#include "agora/volume/restores.pb.h"
 #include "agora/volume/transfers.pb.h"
 
 #include <algorithm>
@@ -334,6 +335,17 @@ constexpr auto all_routes = std::to_array<api_route>({
    of<volume::SetTransfer>},
   {"DELETE transfers/{cancel}", "cancelTransfer", "Undoes a move or a restore",
    "set_transfer", "cancel", of<volume::TransferList>, of<volume::SetTransfer>},
+  {"POST restores",
+   "startRestore",
+   "Replaces an app's data with a backup",
+   {},
+   "*",
+   of<volume::RestoreStarted>,
+   of<volume::RestoreRequest>,
+   {},
+   {},
+   {},
+   permission::operate},
   {"GET retained",
    "listRetained",
    "Lists the data of deleted volumes",

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup/backup_search.hpp"
 
-#include "actors/frameworks/service/model/instance_id.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/history_report/typed_time.hpp"
@@ -56,29 +55,6 @@ std::string names_of_data(const restore_wish& wish) {
 }
 
 } // namespace
-
-restore_wish wish_of_instance(const std::string& app, const json_value& data,
-                              const session::VolumeList& volumes) {
-  restore_wish wish{{}, data["lineage"].text()};
-  for (const auto& [name, id] : data["volumes"].members()) {
-    restore_target own{name, id.text(), {}, false};
-    for (const auto& one : volumes.volumes())
-      if (volume_id(one) == id.text() && role_of(one) == data["role"].text()) {
-        own.data_id = one.data_id();
-        own.has_data
-          = !one.awaits_data() && (one.has_data_id() || one.has_used_bytes());
-      }
-    wish.volumes.push_back(std::move(own));
-  }
-  // The job's lineage is all that an older scheduler has kept of a lost
-  // reservation.
-  if (!wish.volumes.empty()
-      && service::parse_task_id(wish.volumes[0].persistence_id).service == app)
-    wish.reservations.push_back(wish.lineage);
-  for (const auto& lineage : data["lineages"].items())
-    wish.reservations.push_back(lineage.text());
-  return wish;
-}
 
 result<volume::Backup> search_backup(job_invocation& call,
                                      cluster_client& masters,

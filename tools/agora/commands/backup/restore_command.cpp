@@ -55,7 +55,7 @@ public:
     if (!bad && !call_.app.dry_run && !flags_.all)
       bad = check_confirmed(call_.tool, "Restore " + what + old + "?");
     if (!bad)
-      bad = restore(*chosen);
+      bad = restore();
     if (bad)
       return bad;
     if (!call_.tool.json())
@@ -137,17 +137,9 @@ private:
 
   /// @returns whether the list has all of them.
   bool describe_volumes(const session::VolumeList& list) {
-    size_t found = 0;
-    size_mib_ = 0;
-    wish_ = wish_of_instance(app_, data_, list);
-    for (const auto& one : list.volumes())
-      for (const auto& own : wish_.volumes)
-        if (volume_id(one) == own.persistence_id
-            && role_of(one) == wanted_.role()) {
-          ++found;
-          size_mib_ += one.resource().scalar().value();
-        }
-    return found >= wish_.volumes.size();
+    volumes_ = volumes_of_instance(data_, list);
+    wish_ = wish_of_instance(app_, data_, volumes_);
+    return volumes_.volumes_size() >= std::ssize(wish_.volumes);
   }
 
   status check_app() {
@@ -159,10 +151,8 @@ private:
       return fail(errc::conflict,
                   "give " + app_
                     + " a command that reads its dumps, in backup.restore");
-    if (is_dump_ && data_["isIdle"].is_true())
-      return fail(errc::conflict,
-                  "a dump is loaded into a running instance; wake " + app_
-                    + ", or run `agora app scale " + app_ + " 1`");
+    if (auto bad = check_loadable(app_, data_))
+      return bad;
     if (flags_.all
         && std::ranges::any_of(wish_.volumes, &restore_target::has_data))
       return fail(
@@ -172,46 +162,15 @@ private:
     return {};
   }
 
-  /// Decides which volumes get which of the backup's data.
   status fit(const volume::Backup& chosen) {
-    if ((chosen.form() == "command") != is_dump_)
-      return fail(errc::conflict,
-                  "that backup has the form " + chosen.form()
-                    + "; give the app's `backup` that form first");
-    if (chosen.has_tried_seconds() && !chosen.has_passed())
-      warn("that backup has failed its last trial");
-    if (is_dump_)
-      return {};
-    if (size_mib_ > 0 && static_cast<double>(chosen.bytes() >> 20) > size_mib_)
-      warn("that backup is larger than the volumes of " + app_
-           + ", which a quota of disk does not allow; deploy a larger size");
-    auto sources = match_volumes(
-      chosen, wish_.volumes,
-      std::ranges::any_of(wish_.reservations, [&](const auto& lineage) {
-        return is_of_lineage(chosen, lineage);
-      }));
-    if (!sources)
-      return sources.error();
-    if (std::ssize(*sources) < chosen.volumes_size())
-      warn("that backup has more volumes than " + app_
-           + ", and those are left out");
-    std::string pairs;
-    auto differs = false;
-    wanted_.clear_volumes();
-    for (const auto& one : wish_.volumes) {
-      const auto& name = (*sources)[one.persistence_id];
-      differs |= name != one.name;
-      if (name.empty())
-        warn(
-          "that backup lacks the volume " + one.name
-          + (one.has_data ? ", which stays as it is" : ", which starts empty"));
-      else
-        pairs += one.persistence_id + "=" + name + " ";
-      if (!name.empty() || !one.has_data)
-        wanted_.add_volumes(one.persistence_id);
-    }
-    if (differs)
-      parameters_.emplace_back("SOURCES", pairs);
+    auto plan
+      = plan_restore({app_, flags_.from, chosen, flags_.all}, data_, volumes_);
+    if (!plan)
+      return plan.error();
+    plan_ = std::move(*plan);
+    wanted_ = plan_.wanted;
+    for (const auto& text : plan_.warnings)
+      warn(text);
     return {};
   }
 
@@ -229,21 +188,8 @@ private:
   }
 
   /// Once the run exists, the cluster finishes this without the tool.
-  status restore(const volume::Backup& chosen) {
+  status restore() {
     using cluster::Transfer;
-    constexpr double longest_proof_seconds = 1e9;
-    wanted_.set_is_copy(flags_.from != app_ || chosen.instance() != instance_);
-    for (const auto& [name, id] : chosen.data_ids())
-      wanted_.add_backed_up_ids(id);
-    // An older scheduler names no timeout, and would not resume its backups.
-    // With --all, an app may crash only because its database is still to come.
-    if (auto seconds = data_["timeoutSeconds"].number();
-        seconds > 0 && !data_["isIdle"].is_true()
-        && (is_dump_ || !flags_.all)) {
-      wanted_.set_proof(is_dump_ ? Transfer::LOAD : Transfer::START);
-      wanted_.set_proof_ns(static_cast<int64_t>(
-        std::min(seconds, longest_proof_seconds) * std::nano::den));
-    }
     if (flags_.all && !call_.app.dry_run && !wanted_.volumes().empty())
       await_missing_data();
     auto begun = wanted_.volumes().empty() || is_unplaced_
@@ -258,19 +204,13 @@ private:
       return fail(errc::conflict, "it may have data; `agora volume restore "
                                     + app_ + "` replaces that");
     }
-    if (begun->has_proof())
-      parameters_.emplace_back("RETURNS", "yes");
-    else if (is_dump_ && begun->has_id())
+    if (is_dump_ && begun->has_id() && !begun->has_proof())
       std::cerr << "warning: until all nodes are upgraded, a failed load does "
                    "not return to the old data\n";
-    parameters_.insert(parameters_.end(), {{"APP", flags_.from},
-                                           {"BACKUP", chosen.id()},
-                                           {"TRANSFER", begun->id()},
-                                           {"AGENT", begun->target()}});
     std::cerr << "The restore goes on without this command. While the backup "
                  "is read, `agora job stop "
               << printable(job_) << "` cancels it.\n";
-    return follow(*begun, start_run(call_, job_, parameters_));
+    return follow(*begun, start_run(call_, job_, plan_.parameters_for(*begun)));
   }
 
   status follow(const cluster::Transfer& begun, const result<json_value>& run) {
@@ -340,8 +280,8 @@ private:
   cluster_client masters_{call_.tool.masters, call_.tool.timeout};
   restore_wish wish_;
   volume::SetTransfer::Wanted wanted_;
-  json_object parameters_;
-  double size_mib_ = 0;
+  session::VolumeList volumes_;
+  restore_plan plan_;
   /// A dry run has not created its lost volumes again.
   bool is_unplaced_ = false;
 };
