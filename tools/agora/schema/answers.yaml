@@ -306,6 +306,7 @@ JobStatus:
     followers: [text]
     outcome: JobOutcome
     definition: Job
+    yaml: text
 JobOutcome:
   required: [state]
   keys:

@@ -105,6 +105,7 @@ parameters:
   unhealthy: {is: flag, means: Only those whose health is not fine}
   limit: {is: {type: integer, minimum: 1, maximum: 1000}, means: The size of a page; 100 by default}
   after: {is: text, means: The `next` of the page before}
+  short: {is: flag, means: Gives `yaml` with short keys}
   times: {is: {type: integer, minimum: 1, maximum: 100}, means: How many next times to list}
   job: {is: text, means: Only those of this job}
   folder: {name: prefix, is: text, means: Only the runs of the jobs in this folder}
@@ -164,7 +165,7 @@ routes:
 
   deployments:
     PUT /agora/definitions: {name: putDefinitions, does: "Deploys apps, pods and groups as one deployment", takes: [pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: &definitions [{anyOf: [App, Pod, Group]}], 200: Change}
-    GET /agora/definitions/{id}: {name: getDefinition, does: Shows an app or a pod as short YAML, 200: {keys: {yaml: text, revision: text}}}
+    GET /agora/definitions/{id}: {name: getDefinition, does: Shows an app or a pod as short YAML, takes: [short], 200: {keys: {yaml: text, revision: text}}}
     PUT /agora/definitions/{id}: {name: editDefinition, does: Replaces an app or a pod that exists, takes: [revision, pull, strict, replaceFailed, force, dryRun, rollbackAfter, embed], body: {anyOf: [App, Pod]}, 200: Change}
     POST /agora/definitions: {name: createDefinitions, does: "Creates apps, pods and groups as one deployment", takes: *change, body: *definitions, 200: Change}
     GET /v2/deployments: {name: listDeployments, does: Lists the running deployments, 200: [Deployment]}
@@ -206,7 +207,7 @@ routes:
   jobs:
     GET /agora/jobs: {name: listJobs, does: Lists jobs by id, takes: &jobPage [prefix, failing, unhealthy, limit, after], 200: {keys: {jobs: [JobStatus], total: count, frameworkId: text, next: text}}}
     PUT /agora/jobs: {name: putJobs, does: "Deploys jobs, all or none", takes: &jobChange [dryRun, force], body: [Job], 200: JobDeployment}
-    GET /agora/jobs/{jobId}: {name: getJob, does: Shows a job, takes: [times], 200: JobStatus}
+    GET /agora/jobs/{jobId}: {name: getJob, does: Shows a job, takes: [times, short], 200: JobStatus}
     PATCH /agora/jobs/{jobId}: {name: patchJob, does: Suspends or resumes a job, takes: *jobChange, body: {keys: {suspended: flag}, required: [suspended]}, 200: JobStatus}
     DELETE /agora/jobs/{jobId}: {name: deleteJob, does: Deletes a job, takes: *jobChange, 200: Reference}
     GET /agora/job-graph/{jobId}: {name: getJobGraph, does: Lists the jobs that are connected with one, 200: {keys: {jobs: [JobStatus], truncated: flag}}}

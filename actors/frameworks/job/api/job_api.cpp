@@ -54,7 +54,7 @@ kit::route_result job_api::run(const job_route& route,
     return {message_response(400, text_of(bad))};
   if (auto bad
       = kit::check_flags(asked.query, {"dryRun", "force", "stopped", "active",
-                                       "failing", "unhealthy"}))
+                                       "failing", "unhealthy", "short"}))
     return {message_response(400, text_of(bad))};
   auto is_dry_run = asked.flag("dryRun");
   job_call call{asked, machine_.view(), machine_.parts(),

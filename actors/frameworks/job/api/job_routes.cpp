@@ -3,14 +3,24 @@
 #include "actors/frameworks/definition/api/job_outcome.hpp"
 #include "actors/frameworks/definition/published_keys.hpp"
 #include "actors/frameworks/definition/shared_volumes.hpp"
+#include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
 #include "actors/frameworks/job/api/project_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
+#include "runtime/yaml/yaml_writer.hpp"
 
 namespace agora::jobs::native {
 
 namespace {
+
+std::string short_text_of(json_value definition) {
+  auto id = definition.take("id");
+  auto fields
+    = service::with_short_keys(definition, service::job_short_keys).members();
+  fields.emplace(fields.begin(), "id", std::move(id));
+  return to_yaml(fields);
+}
 
 /// The page of jobs that the query selects, with `total` and `next`.
 /// @param more Further members of the answer.
@@ -116,6 +126,8 @@ http_response get_job(job_call& call) {
            service::outcome_view(outcome_of_jobs(call.parts, {job.id})));
   view.set("followers", to_json_array(followers));
   view.set("definition", definition_view(job.definition(), call.view.scope));
+  if (call.flag("short"))
+    view.set("yaml", short_text_of(view["definition"]));
   return json_response(view);
 }
 

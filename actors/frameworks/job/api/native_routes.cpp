@@ -29,7 +29,7 @@ std::vector<std::string> query_names_of(const job_route& route) {
   if (action == "get_job_grid")
     return {"limit"};
   if (action == "get_job")
-    return {"times"};
+    return {"times", "short"};
   if (action == "apply_job_site")
     return {"dryRun", "force", "stopped"};
   if (route.needs == permission::operate)

@@ -92,7 +92,7 @@ status service_api::prepare_target(http_target& target) const {
   return kit::check_flags(
     target.query, {"force", "dryRun", "partialUpdate", "rollback", "scale",
                    "wipe", "recursive", "full", "stopped", "unhealthy", "pull",
-                   "strict", "replaceFailed", "knowsProjects"});
+                   "strict", "replaceFailed", "knowsProjects", "short"});
 }
 
 kit::route_result service_api::list_hosts(const kit::api_call& /*call*/) const {

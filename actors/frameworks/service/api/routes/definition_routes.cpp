@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
 
 #include "actors/frameworks/definition/published_keys.hpp"
+#include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/frameworks/service/api/group_reader.hpp"
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
@@ -20,10 +21,15 @@ namespace agora::service {
 namespace {
 
 /// An app's or a pod's file in a site. A framework has the form of its route.
-std::string editable_text(const Spec& spec, const service_scope& scope) {
+std::string editable_text(const Spec& spec, const service_scope& scope,
+                          bool is_short = false) {
   if (is_framework(spec.app()))
     return to_yaml(short_form(spec));
-  auto fields = site_fields_of(spec, scope).members();
+  auto form = site_fields_of(spec, scope);
+  if (is_short)
+    form = spec.has_pod() ? with_short_keys(form, pod_short_keys)
+                          : with_short_keys(form, app_short_keys);
+  auto fields = form.members();
   fields.emplace(fields.begin(), "id", spec.app().id());
   return to_yaml(fields);
 }
@@ -45,8 +51,10 @@ http_response get_definition(api_call& call) {
   if (spec == nullptr)
     return not_found("App", call.id());
   auto text = editable_text(*spec, call.table().scope);
-  return json_response(
-    json_object{{"yaml", text}, {"revision", revision_of_text(text)}});
+  auto revision = revision_of_text(text);
+  if (call.flag("short"))
+    text = editable_text(*spec, call.table().scope, true);
+  return json_response(json_object{{"yaml", text}, {"revision", revision}});
 }
 
 http_response edit_definition(api_call& call) {
