@@ -24,6 +24,7 @@ constexpr int64_t agents_page_limit = 1000;
 void write_agent_row(json_stream& out, const session::AgentSummary& agent) {
   out.object().key("id").text(agent.info().id().value());
   out.key("hostname").text(agent.info().hostname());
+  out.key("machine_name").text(agent.machine_name());
   out.key("state").text(agent.state()).key("tasks").integer(agent.tasks());
   out.key("since").number(to_seconds(agent.state_since_ns()));
   out.key("software").text(agent.software());

@@ -4,6 +4,7 @@
 "use strict";
 const assert = require("assert");
 const {execFileSync} = require("child_process");
+const readline = require("readline");
 const {chromium} = require("playwright-core");
 
 /** Runs `scenario`. A script error or a violation of the policy fails it. */
@@ -31,8 +32,17 @@ async function inBrowser(scenario) {
     await scenario({
       page,
       role,
+      shoot,
       see: (text, within = page) => within.getByText(text).first().waitFor(),
-      follow: (name) => role("link", name).click(),
+      async follow(name) {
+        const folded = page.locator("details:not([open])",
+          {has: page.getByText(name, {exact: true})}).locator("summary");
+        await role("link", name).or(folded).first().waitFor();
+        if (await folded.isVisible()) {
+          await folded.click();
+        }
+        await role("link", name).click();
+      },
       async step(name, run) {
         await run();
         await shoot(name.replace(/ /g, "-"));
@@ -50,4 +60,22 @@ async function inBrowser(scenario) {
   }
 }
 
-module.exports = {inBrowser, cluster: JSON.parse(process.env.CLUSTER || "{}")};
+/** Runs each line's [STEP, ARGUMENTS] in one tab, and prints {result}. */
+async function serveSteps(steps) {
+  const lines = readline.createInterface(process.stdin)[Symbol.asyncIterator]();
+  await inBrowser(async (ui) => {
+    let count = 0;
+    for await (const line of lines) {
+      const [name, given] = JSON.parse(line);
+      let result;
+      await ui.step(`${process.pid} ${++count} ${name}`, async () => {
+        result = await steps[name](ui, given);
+      });
+      console.log(JSON.stringify({result}));
+    }
+  });
+  process.stdin.destroy();
+}
+
+module.exports = {inBrowser, serveSteps,
+  cluster: JSON.parse(process.env.CLUSTER || "{}")};

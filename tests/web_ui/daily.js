@@ -3,6 +3,7 @@
 // What is wrong, logs, editing and charts; then every page on a phone.
 "use strict";
 const assert = require("assert");
+const {hostname} = require("os");
 const {cluster, inBrowser} = require("./browser");
 
 const ui = `http://${cluster.http.master1}/ui/`;
@@ -128,9 +129,11 @@ inBrowser(async ({page, role, see, follow, step}) => {
     ["Jobs", "/report"], ["/report", "Explanation"], [/^\d{4}-/, "no data"],
     ["Tasks", "/shop/db"], [/^web\./, "request 1"], ["files", "Owner"],
     ["Demands", "never fits"], ["History", "launched"],
-    ["Agents", /^[\d.]+ [KM]iB$/], ["127.0.0.1", "admitted"],
+    ["Machines", /^[\d.]+ [KM]iB$/], [hostname(), "admitted"],
     ["Frameworks", "connected"], ["services", "State changed"],
     ["Reservations", "/shop/db"], ["Endpoints", "shop.example"],
+    ["Secrets", "secret"], ["Volumes", "/shop/db"], ["Backups", "no backup"],
+    ["Domains", "shop.example"], ["Jobs", "Create job", "/report exists"],
     ["Network", "network"], ["Notifications", "agora notify"],
     ["Overview", "/report"], ["Run the doctor", "/train"]];
   for (const [index, links] of pages.entries()) {
@@ -151,7 +154,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
   await step("a phone has a menu", async () => {
     await role("button", "Menu").click();
     await follow("Jobs");
-    await role("link", "Agents").waitFor({state: "hidden"});
+    await role("link", "Machines").waitFor({state: "hidden"});
     await role("button", "Menu").click();
   });
 });

@@ -31,7 +31,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await follow(/^timeline$/i);
     await see("run failed");
     await see("Peak memory of a task");
-    await page.locator("tr:has-text('launched') a").click();
+    await page.locator("tr:has-text('launched') a").first().click();
     await see("From the history");
     await see("last words");
   });

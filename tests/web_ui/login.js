@@ -26,10 +26,10 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await see("its scheduler has no standby");
     await see("No problems found.");
     await see("none is drilled");
-    await follow("Credentials");
+    await follow("Tokens");
     await page.getByLabel("Kind").selectOption("true");
     await see("scheduler/other");
-    await follow("Agents");
+    await follow("Machines");
     await page.locator("td a").first().click();
     await see("0 images");
     await follow("Frameworks");

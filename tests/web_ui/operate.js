@@ -113,6 +113,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
   await step("versions", async () => {
     await openWeb();
     await follow(/^versions$/i);
+    await role("button", "Show values").click();
     await see("+ env.RELEASE: \"two\"");
   });
   await step("roll back", async () => {
@@ -177,7 +178,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await page.keyboard.type("/ranking");
     await see("Search for “ranking”");
     await see("search/ranking", role("region", "Frameworks"));
-    await see("No match", role("region", "Agents"));
+    await see("No match", role("region", "Machines"));
   });
   await step("a framework in the dark", async () => {
     await role("combobox", "Theme").selectOption("dark");
@@ -188,7 +189,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
   });
   await step("a drain names its tasks", async () => {
     await openWeb();
-    await follow(/^[^:]+:\d+$/);
+    await page.locator("td[data-name=Machine] a").first().click();
     await click("Drain");
     await see("shop_web.", dialog);
   });

@@ -86,6 +86,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
     await editor.fill((await editor.inputValue())
       .replace("A: \"1\"", "A: 1.10 # A version")
       .replace("mem: 32", "mem: 1G"));
+    await role("button", "Show values").click();
     await see("+ env.A: \"1.10\"");
     await see("+ mem: 1024 (restart)");
     await see("restarts its instances");

@@ -85,7 +85,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
     awaitUnlocked();
     await open();
     await lock();
-    await follow("Agents");
+    await follow("Machines");
     awaitUnlocked();
   });
 });

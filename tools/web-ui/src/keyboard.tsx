@@ -6,14 +6,21 @@ import {Dialog} from "./parts/action";
 import {link} from "./route";
 
 /** The page, its name, and the key that opens it after "g". */
-export const sections = [
+export const everydaySections = [
   ["overview", "Overview", "o"], ["apps", "Apps", "a"], ["jobs", "Jobs", "j"],
-  ["tasks", "Tasks", "t"], ["demands", "Demands", "d"],
-  ["history", "History", "h"],
-  ["agents", "Agents", "n"], ["frameworks", "Frameworks", "f"],
-  ["reservations", "Reservations", "r"], ["endpoints", "Endpoints", "e"],
-  ["network", "Network", "w"], ["notifications", "Notifications", "m"],
+  ["secrets", "Secrets", "s"], ["volumes", "Volumes", "v"],
+  ["domains", "Domains", "u"], ["agents", "Machines", "n"],
+  ["tokens", "Tokens", "c"], ["history", "History", "h"],
+  ["notifications", "Notifications", "m"],
 ] as const;
+
+export const kernelSections = [
+  ["tasks", "Tasks", "t"], ["demands", "Demands", "d"],
+  ["frameworks", "Frameworks", "f"], ["reservations", "Reservations", "r"],
+  ["endpoints", "Endpoints", "e"], ["network", "Network", "w"],
+] as const;
+
+const sections = [...everydaySections, ...kernelSections];
 
 function focusRow(step: number) {
   const rows = [...document.querySelectorAll(

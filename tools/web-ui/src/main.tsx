@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import {render} from "preact";
 import {useState} from "preact/hooks";
+import {acceptInvitation, invitationInUrl} from "./data/api";
 import {type Identity, IdentityContext} from "./data/cluster";
 import {asApiError, get, setToken} from "./data/http";
 import {useEvent, useLive} from "./data/live";
@@ -37,5 +38,8 @@ function Root({failedLogin}: {failedLogin?: string}) {
 }
 
 render(<Empty>Logging in…</Empty>, document.body);
-finishLogin().then(() => undefined, (thrown) => asApiError(thrown).message)
+// A link that is pasted into an open tab does not load the page again.
+addEventListener("hashchange", () => invitationInUrl() && location.reload());
+acceptInvitation().then(finishLogin)
+  .then(() => undefined, (thrown) => asApiError(thrown).message)
   .then((failure) => render(<Root failedLogin={failure}/>, document.body));

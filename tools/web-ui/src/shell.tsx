@@ -8,18 +8,20 @@ import {asApiError, get, setToken} from "./data/http";
 import {type Live, refresh, staleData, useEvent, useLive} from "./data/live";
 import {grants} from "./data/sso";
 import {ago} from "./format";
-import {Keyboard, sections} from "./keyboard";
+import {everydaySections, kernelSections, Keyboard} from "./keyboard";
 import {AgentPage, Agents} from "./pages/agents";
 import {AppPage} from "./pages/app";
 import {Apps} from "./pages/apps";
 import {Credentials} from "./pages/credentials";
 import {Demands} from "./pages/demands";
 import {Doctor} from "./pages/doctor";
+import {Domains} from "./pages/domains";
 import {Editor} from "./pages/editor";
 import {Endpoints} from "./pages/endpoints";
 import {FrameworkPage, Frameworks} from "./pages/frameworks";
 import {HistoryPage} from "./pages/history";
 import {JobPage} from "./pages/job";
+import {JobEditor} from "./pages/job_editor";
 import {Jobs} from "./pages/jobs";
 import {Network} from "./pages/network";
 import {Notifications} from "./pages/notifications";
@@ -27,8 +29,12 @@ import {Overview} from "./pages/overview";
 import {Reservations} from "./pages/reservations";
 import {RunPage} from "./pages/run";
 import {Search} from "./pages/search";
+import {Secrets} from "./pages/secrets";
 import {TaskPage} from "./pages/task";
 import {Tasks} from "./pages/tasks";
+import {Volumes} from "./pages/volumes";
+import {NamesContext, useMachineNames} from "./parts/machine";
+import {Values} from "./parts/values";
 import {Empty, Failure} from "./parts/widgets";
 import {currentPage, link, parameter, setParameters} from "./route";
 
@@ -39,11 +45,30 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     framework: FrameworkPage, reservations: Reservations, endpoints: Endpoints,
     credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
     run: RunPage, demands: Demands, history: HistoryPage, doctor: Doctor,
-    network: Network, notifications: Notifications}));
+    network: Network, notifications: Notifications, secrets: Secrets,
+    volumes: Volumes, domains: Domains, tokens: Credentials,
+    "edit-job": JobEditor}));
 
 /** The pages whose names do not say which section they are in. */
 const owners = new Map([["edit", "app"], ["run", "job"],
-  ["doctor", "overview"]]);
+  ["doctor", "overview"], ["credentials", "tokens"], ["edit-job", "job"]]);
+
+function Menu({page}: {page: string}) {
+  const {secure, level, project} = useContext(IdentityContext);
+  const isCurrent = ([name]: readonly string[]) =>
+    !!name?.startsWith(owners.get(page) ?? page);
+  const isUsable = (name: string) => name === "tokens"
+    ? secure && level === "admin"
+    : !project || !["notifications", "frameworks"].includes(name);
+  const item = (one: readonly [string, string, string]) => isUsable(one[0])
+    && <a href={link(one[0])} aria-current={isCurrent(one)}>{one[1]}</a>;
+  return <nav>
+    {everydaySections.map(item)}
+    <details open={kernelSections.some(isCurrent)}>
+      <summary>Kernel</summary>{kernelSections.map(item)}
+    </details>
+  </nav>;
+}
 
 function Staleness({status}: {status: Live<Status>}) {
   const [, redraw] = useState({});
@@ -108,6 +133,7 @@ export function Shell({onLogout}: {onLogout: () => void}) {
   const who = useContext(IdentityContext);
   const status = useLive("status", () => get<Status>("/agora/status"), 2000);
   const leader = status.data?.masters.find((one) => one.state === "leader");
+  const names = useMachineNames(status.data?.agents_attached);
   const page = currentPage();
   const Page = pages.get(page);
   const search = (q: string) => page === "search" ? setParameters({q})
@@ -124,12 +150,7 @@ export function Shell({onLogout}: {onLogout: () => void}) {
         onInput={(event) => search(event.currentTarget.value)}/>
       <button class="menu" aria-expanded={hasMenu}
         onClick={() => setHasMenu(!hasMenu)}>Menu</button>
-      <nav>{sections.map(([name, text]) => <a href={link(name)}
-        aria-current={name.startsWith(owners.get(page) ?? page)}>
-        {text}
-      </a>)}
-      {who.secure && who.level === "admin" && <a href={link("credentials")}
-        aria-current={page === "credentials"}>Credentials</a>}</nav>
+      <Menu page={page}/>
       <footer>
         <span class="muted" aria-live="polite">
           {leader && !status.error ? `Master ${leader.number} leads`
@@ -138,6 +159,7 @@ export function Shell({onLogout}: {onLogout: () => void}) {
         {who.secure && <>
           <span class="muted">
             {who.name}: {who.level}{who.role && ` of ${who.role}`}
+            {who.project && ` for ${who.project}`}
           </span>
           <GrantChoice current={who.role}/>
           <button onClick={onLogout}>Log out</button>
@@ -147,9 +169,12 @@ export function Shell({onLogout}: {onLogout: () => void}) {
     </aside>
     <main tabIndex={-1}>
       <Staleness status={status}/>
-      <Contained key={Page === Editor ? page
+      <Contained key={page.startsWith("edit") ? page
         : [page, parameter("framework"), parameter("id")].join()}>
-        {Page ? <Page status={status}/> : <Empty>There is no such page.</Empty>}
+        <NamesContext.Provider value={names}><Values>
+          {Page ? <Page status={status}/>
+            : <Empty>There is no such page.</Empty>}
+        </Values></NamesContext.Provider>
       </Contained>
     </main>
   </>;

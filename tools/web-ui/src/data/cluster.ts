@@ -19,6 +19,8 @@ export interface Identity {
   name?: string;
   level?: string;
   role?: string;
+  /** The only group of apps that it may use, such as "/shop". */
+  project?: string;
 }
 
 export interface Security {
@@ -51,7 +53,10 @@ export interface Status extends Usage {
 
 export interface Agent extends Usage {
   id: string;
+  /** Where it is reached; usually an address. */
   hostname: string;
+  /** What it calls itself; known while it is attached. */
+  machine_name?: string;
   state: string;
   since: number;
   tasks: number;
@@ -157,6 +162,11 @@ export function useTasks(query: Query) {
 
 export function agentApi(id: string): string {
   return `/agora/agent/${encodeURIComponent(id)}`;
+}
+
+/** A name that its administrator has given it for the cluster comes first. */
+export function machineName({hostname, machine_name: own}: Agent): string {
+  return /^[\d.]+$|:/.test(hostname) && own || hostname;
 }
 
 export function agentState(agent: Agent): string {

@@ -35,6 +35,11 @@ export function setToken(token: string | null) {
   }
 }
 
+/** Between two attempts, or two looks at what is awaited. */
+export function pause() {
+  return new Promise((resume) => setTimeout(resume, 1000));
+}
+
 export type Query = Record<string, string | number | undefined>;
 
 export function withQuery(path: string, query: Query): string {
@@ -64,7 +69,7 @@ function refusal(status: number, text: string): ApiError {
   }
 }
 
-export async function send(method: string, path: string, body?: string,
+export async function send(method: string, path: string, body?: BodyInit,
   signal = AbortSignal.timeout(slowTimeoutMs),
   more: Record<string, string> = {}): Promise<Response> {
   // Ids come from links and from tenants' schedulers. The browser would resolve
@@ -74,7 +79,7 @@ export async function send(method: string, path: string, body?: string,
   }
   const token = sessionStorage.getItem("token");
   const headers = new Headers({"Content-Type": "application/json", ...more});
-  if (token) {
+  if (token && !headers.has("Authorization")) {
     headers.set("Authorization", `Bearer ${token}`);
   }
   // With credentials, the browser would answer a 401 with a dialog of its own.

@@ -5,7 +5,7 @@ import {type ApiError, encodePath, get, type Query, send, withQuery}
   from "./http";
 import {useLive} from "./live";
 import {type Definition, type HealthReport, schedulerTimeoutMs, servicesApi,
-  useGathered} from "./services";
+  type Source, useGathered} from "./services";
 
 export interface Timed {
   startedAt?: string;
@@ -102,7 +102,8 @@ export interface Job {
   lastSuccessAt?: string;
   lastRun?: Run;
   recentStates?: string[];
-  /** Lists lack these two. */
+  /** Lists lack these three. */
+  yaml?: string;
   followers?: string[];
   definition?: Definition & {
     description?: string, parameters?: Record<string, string>,
@@ -124,6 +125,17 @@ export function jobsUrl(route: string, {framework, id}: JobKey): string {
 
 export function useAnswer<T>(url: string, query: Query = {}) {
   return useLive(withQuery(url, query), () => get<T>(url, query), 2000);
+}
+
+/** An older scheduler refuses `short`, and its text is JSON. */
+export function useJobSource(key: JobKey) {
+  const url = jobsUrl("jobs", key);
+  return useLive<Source>(`source${url}`, async () => {
+    const {yaml, definition} = await get<Job>(url, {short: "true"}).catch(
+      (error: ApiError) =>
+        error.status === 400 ? get<Job>(url) : Promise.reject(error));
+    return {yaml: yaml ?? JSON.stringify(definition, null, 2)};
+  });
 }
 
 /** The first page of one scheduler's jobs. */

@@ -108,6 +108,32 @@ export function useLive<T>(key: string,
   return state.key === key ? state : {};
 }
 
+const retryMs = 2000;
+
+/** Loads once for each `key`, and again while the cluster is unavailable. */
+export function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
+  const [state, setState] = useState<Live<T> & {key?: string}>({});
+  useEffect(() => {
+    let wanted = true;
+    const attempt = () => wanted && load().then(
+      (data) => wanted && setState({key, data}),
+      (thrown) => {
+        const error = asApiError(thrown);
+        if (wanted) {
+          setState({key, error});
+        }
+        if (error.status === 0 || error.status >= 500) {
+          setTimeout(attempt, retryMs);
+        }
+      });
+    attempt();
+    return () => {
+      wanted = false;
+    };
+  }, [key]);
+  return state.key === key ? state : {};
+}
+
 const reconnectMs = 3000;
 const eventTypes = ["event_stream_attached", "deployment_info",
   "deployment_success", "deployment_failed", "instance_changed_event",

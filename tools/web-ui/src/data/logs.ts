@@ -3,11 +3,24 @@
 // The lines of several tasks, which their agents filter and the page merges.
 import {shortName, withoutEscapes} from "../format";
 import {agentApi, type Task} from "./cluster";
-import {asApiError, send, twoAtATime} from "./http";
+import {type ApiError, asApiError, type Query, send, twoAtATime, withQuery}
+  from "./http";
 
 /** What finds a task's files, also after the master has forgotten it. */
 export type Sandbox
   = Pick<Task, "id" | "framework_id" | "agent_id" | "executor_id" | "ended">;
+
+/** A custom executor's task has no sandbox of its own, but a pod's task has. */
+export function askSandbox(task: Sandbox, route: string, path: string,
+  query?: Query) {
+  const ask = (owner: string) => send("GET", withQuery(
+    `${agentApi(task.agent_id)}/files/${route}`, {...query, path:
+      `/frameworks/${task.framework_id}/executors/${owner}/runs/latest/${path}`,
+    }));
+  return ask(task.id).catch((error: ApiError) =>
+    error.status === 404 && task.executor_id ? ask(task.executor_id)
+      : Promise.reject(error));
+}
 
 interface Page {
   cursor?: string;

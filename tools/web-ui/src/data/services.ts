@@ -43,6 +43,7 @@ export interface Service extends ServiceKey {
   image: string;
   urls: string[];
   labels: Record<string, string>;
+  hasBackup?: boolean;
   /** Empty in lists. */
   instances: Instance[];
 }
@@ -56,6 +57,7 @@ interface App {
   args?: string[];
   container?: {docker?: {image: string}};
   instances: number;
+  backup?: object;
   matchingAgents?: number;
   cpus: number;
   mem: number;
@@ -155,7 +157,7 @@ function fromApp(framework: string, app: App): Service {
     framework, kind: "app", id: String(app.id), wanted,
     health: app.health ?? unreported, failure: app.lastTaskFailure,
     running: app.tasksRunning, cpus: Number(app.cpus), mem: Number(app.mem),
-    version: app.version, labels: app.labels ?? {},
+    version: app.version, labels: app.labels ?? {}, hasBackup: !!app.backup,
     command: app.cmd || (app.args?.join(" ") ?? ""),
     image: app.container?.docker?.image ?? "", urls: urlsOf(app),
     instances: (app.tasks ?? []).map((task) => ({
@@ -229,13 +231,14 @@ export interface Source {
 
 export function useSource(key: ServiceKey) {
   const url = routeUrl(key, "definitions");
-  return useLive<Source>(url, () => get<Source>(url).catch(async (thrown) => {
-    if (asApiError(thrown).status !== 404) {
-      throw thrown;
-    }
-    const {version} = await loadService(key);
-    return {yaml: JSON.stringify(await loadDefinition(key, version), null, 2)};
-  }));
+  return useLive<Source>(url, () => get<Source>(url, {short: "true"})
+    .catch(async (thrown) => {
+      if (asApiError(thrown).status !== 404) {
+        throw thrown;
+      }
+      const found = await loadDefinition(key, (await loadService(key)).version);
+      return {yaml: JSON.stringify(found, null, 2)};
+    }));
 }
 
 const schedulersLimit = 100;

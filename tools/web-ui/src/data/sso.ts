@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 // Single sign-on: the authorization code flow with PKCE (RFC 7636).
-import {asApiError, get, send, setToken, slowTimeoutMs} from "./http";
+import {asApiError, get, pause, send, setToken, slowTimeoutMs} from "./http";
 
 export interface SsoSettings {issuer: string, client_id: string, scope: string}
 
@@ -14,7 +14,6 @@ interface Attempt {
 }
 
 const redirectUri = `${location.origin}/ui/`;
-const retryPauseMs = 1000;
 
 function base64Url(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes))
@@ -52,7 +51,7 @@ async function post<T>(route: string, body: object): Promise<T> {
       if (asApiError(thrown).status !== 503 || Date.now() > deadline) {
         throw thrown;
       }
-      await new Promise((resume) => setTimeout(resume, retryPauseMs));
+      await pause();
     }
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import {useContext, useEffect, useMemo, useState} from "preact/hooks";
-import {type Agent, agentState, IdentityContext, share, useAgents,
-  usePermissions} from "../data/cluster";
+import {type Agent, agentState, IdentityContext, machineName, share,
+  useAgents, usePermissions} from "../data/cluster";
 import {ApiError, get, send, withQuery} from "../data/http";
 import {useLive} from "../data/live";
 import {useMeasured} from "../data/usage";
@@ -14,6 +14,7 @@ import {type Column, Table} from "../parts/table";
 import {Badge, Card, Choice, Facts, Filter, Heading, Loaded, Meter, Pairs,
   Warnings} from "../parts/widgets";
 import {link, parameter} from "../route";
+import {NewMachine} from "./new_token";
 import {TaskList} from "./tasks";
 import {History} from "./history";
 
@@ -23,7 +24,7 @@ function attributesOf(agent: Agent): string {
 
 export function findAgents(all: Agent[], search: string): Agent[] {
   return !search ? all : all.filter((one) =>
-    matches(search, one.hostname, one.id, attributesOf(one)));
+    matches(search, machineName(one), one.hostname, one.id, attributesOf(one)));
 }
 
 /** A tenant would get only its own tasks' use beside everybody's allocation. */
@@ -43,8 +44,10 @@ export function AgentTable({agents, empty}: {agents: Agent[], empty: string}) {
       cell: (one) => <Meter of={one} name={name}/>},
     {name: "Used", width: 9, cell: (one) => used(one, name)}];
   return <Table rows={agents} empty={empty} columns={[
-    {name: "Host", width: 13, order: (one) => one.hostname, cell: (one) =>
-      <a href={link("agent", {id: one.id})}>{one.hostname}</a>},
+    {name: "Host", width: 13, order: machineName, cell: (one) =>
+      <a href={link("agent", {id: one.id})} title={one.hostname}>
+        {machineName(one)}
+      </a>},
     {name: "State", width: 12, order: agentState,
       cell: (one) => <Badge state={agentState(one)}/>},
     {name: "Tasks", width: 6, order: (one) => one.tasks,
@@ -57,18 +60,23 @@ export function AgentTable({agents, empty}: {agents: Agent[], empty: string}) {
 
 export function Agents() {
   const live = useAgents();
+  const {secure, level} = useContext(IdentityContext);
   const [search, state] = [parameter("q"), parameter("state")];
   const agents = useMemo(() => findAgents(live.data ?? [], search).filter(
     (one) => state === "lost" ? one.state !== "attached" || one.problem
       : state !== "maintenance" || one.maintenance),
   [live.data, search, state]);
   return <>
-    <Heading title="Agents"/>
+    <Heading title="Machines">
+      {secure && level === "admin" && <NewMachine/>}
+    </Heading>
     <Card tools={<>
       <Filter label="Filter by host, id or attribute"/>
       <Choice name="state" label="State" options={[["", "Any state"],
         ["lost", "Lost or unhealthy"], ["maintenance", "In maintenance"]]}/>
-      <span class="muted">{live.data && counted(agents.length, "agent")}</span>
+      <span class="muted">
+        {live.data && counted(agents.length, "machine")}
+      </span>
     </>}>
       <Loaded live={live}>{(all) => <>
         {agents.length > 0 && <AgentMap agents={agents}/>}
@@ -123,18 +131,19 @@ export function AgentPage() {
   const live = useAgent(id);
   const agent = live.data;
   const used = useUse(agent ? [agent] : []);
+  const name = agent ? machineName(agent) : id;
   const {administer} = usePermissions();
   const [hasForecast, setHasForecast] = useState(false);
   return <>
-    <Heading title={agent?.hostname ?? id} state={agent && agentState(agent)}
-      above={<a href={link("agents")}>Agents</a>}>
+    <Heading title={name} state={agent && agentState(agent)}
+      above={<a href={link("agents")}>Machines</a>}>
       {administer && agent?.maintenance && <Action label="Reactivate"
-        title={`Reactivate ${agent.hostname}?`}
+        title={`Reactivate ${name}?`}
         change={() => maintain(agent, "active")}>
         <p>It gets new tasks again.</p>
       </Action>}
       {administer && agent && !agent.maintenance.startsWith("drain")
-        && <Action label="Drain" title={`Drain ${agent.hostname} (${id})?`}
+        && <Action label="Drain" title={`Drain ${name} (${id})?`}
           danger disabled={!hasForecast}
           change={() => maintain(agent, "draining")}>
           <DrainForecast agent={agent} onShown={setHasForecast}/>
@@ -154,6 +163,7 @@ export function AgentPage() {
           : amounts({cpus: found.lending.cpus, mem: found.lending.mem})),
         "Disk": <Meter of={found} name="disk"/>,
         "Connection": `${found.state} ${ago(found.since)}`,
+        "Address": found.hostname,
         "Attributes": <Pairs of={found.attributes}/>,
         "Architecture": found.architecture || "–",
         "Cgroups": found.cgroups || "–",

@@ -9,13 +9,15 @@ import {type Instance, loadDefinition, loadService, needsAttention,
   useSource} from "../data/services";
 import {ago, amounts, counted, dateTime, shortName} from "../format";
 import {Action, Ending} from "../parts/action";
+import {Machine} from "../parts/machine";
 import {Shell} from "../parts/shell";
 import {Table} from "../parts/table";
 import {Why} from "../parts/why";
 import {Badge, Bar, Card, Choice, currentTab, Empty, Facts, Heading, Loaded,
   Pairs, Tabs, Urls} from "../parts/widgets";
-import {Yaml} from "../parts/yaml";
+import {DefinitionCard} from "../parts/yaml";
 import {link, linkWith, parameter, serviceInUrl, serviceLink} from "../route";
+import {Backups} from "./backups";
 import {Canary, type Release} from "./canary";
 import {LostVolumes} from "./deleted";
 import {Load, type Usage} from "./load";
@@ -129,7 +131,7 @@ function Instances({app, canary}: {app: Service, canary?: string}) {
         ? `${counted(app.health.restarts, "instance")} failed, and none runs.`
         : "No instance has been launched yet."}
     columns={[
-      {name: "Task", width: 30, order, cell: (one) => <>
+      {name: "Task", width: 22, order, cell: (one) => <>
         {one.number !== undefined && <strong>{one.number} </strong>}
         <a href={link("task", {framework: app.framework, id: one.task})}>
           {shortName(one.task)}
@@ -137,8 +139,8 @@ function Instances({app, canary}: {app: Service, canary?: string}) {
       </>},
       {name: "State", order: (one) => one.state,
         cell: (one) => <Badge state={one.state}/>},
-      {name: "Address", width: 24, order: (one) => one.address, cell: (one) =>
-        <a href={link("agent", {id: one.agent})}>{one.address}</a>},
+      {name: "Machine", cell: (one) => <Machine id={one.agent}/>},
+      {name: "Address", width: 18, text: (one) => one.address},
       {name: "Version", width: 18, text: (one) => dateTime(one.version)},
       {name: "Launched", order: (one) => one.since,
         cell: (one) => ago(one.since)},
@@ -146,8 +148,7 @@ function Instances({app, canary}: {app: Service, canary?: string}) {
 }
 
 function DefinitionText({app}: {app: Service}) {
-  return <Card><Loaded live={useSource(app)}>{({yaml}) =>
-    <Yaml text={yaml}/>}</Loaded></Card>;
+  return <DefinitionCard live={useSource(app)}/>;
 }
 
 function AppShell({app}: {app: Service}) {
@@ -173,8 +174,13 @@ export function AppPage() {
   // The first request starts the measuring, so the charts have a head start.
   const usage = useRoute<Usage>(key, "usage");
   const changed = useChangedSecrets(key.framework)(key);
+  const hasBackups = live.data?.hasBackup || parameter("tab") === "backups";
+  // The URL says the same.
+  const labels = Object.entries(live.data?.labels ?? {})
+    .filter(([name]) => name !== "HAPROXY_0_VHOST" || !live.data?.urls.length);
   const tabs = ["instances", "logs", ...operate ? ["shell"] : [], "load",
-    "versions", "timeline", "definition"];
+    "versions", "timeline", "definition",
+    ...hasBackups ? ["backups"] : []];
   const tab = currentTab(tabs);
   useServiceEvents(servicesApi(key.framework));
   return <>
@@ -207,7 +213,7 @@ export function AppPage() {
         "Advice": usage.data?.size?.join(" "),
         "Version": dateTime(app.version),
         "Image": app.image,
-        "Labels": Object.keys(app.labels).length && <Pairs of={app.labels}/>,
+        "Labels": labels.length && <Pairs of={Object.fromEntries(labels)}/>,
         [app.kind === "pod" ? "Containers" : "Command"]:
           app.command && <code class="clamped">{app.command}</code>,
       }}/></Card>
@@ -225,6 +231,7 @@ export function AppPage() {
       {tab === "shell" && <AppShell app={app}/>}
       {tab === "load" && <Load app={app} live={usage}/>}
       {tab === "versions" && <Versions app={app}/>}
+      {tab === "backups" && <Backups app={app}/>}
       {tab === "definition" && <DefinitionText app={app}/>}
     </>}</Loaded>
     {(tab === "timeline" || live.error?.status === 404)

@@ -4,6 +4,7 @@ import type {Amounts} from "../data/cluster";
 import {get, type Query} from "../data/http";
 import {useLive} from "../data/live";
 import {ago, amounts, matchesApp, number, shortName} from "../format";
+import {Machine} from "../parts/machine";
 import {Table} from "../parts/table";
 import {Badge, Card, Filter, Heading, Loaded, Warnings} from "../parts/widgets";
 import {link, parameter} from "../route";
@@ -70,8 +71,8 @@ function Preempted({rows}: {rows: Preemption[]}) {
             {shortName(id)}
           </a>
           : "of another tenant"},
-        {name: "Agent", width: 16, cell: (one) =>
-          <a href={link("agent", {id: one.agent_id})}>{one.hostname}</a>},
+        {name: "Machine", width: 16, cell: (one) =>
+          <Machine id={one.agent_id} address={one.hostname}/>},
         {name: "When", width: 12, cell: (one) => ago(one.time)},
         {name: "Cause", text: (one) => one.message},
       ]}/>

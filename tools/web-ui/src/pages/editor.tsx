@@ -1,50 +1,29 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-import {useEffect, useState} from "preact/hooks";
-import {useFrameworks} from "../data/cluster";
-import {asApiError, type Query, send, withQuery} from "../data/http";
-import {type Live, useSettled} from "../data/live";
+import {useContext, useState} from "preact/hooks";
+import {IdentityContext, useFrameworks} from "../data/cluster";
+import {type Query, send, withQuery} from "../data/http";
+import {useOnce, useSettled} from "../data/live";
 import {type Definition, routeUrl, type ServiceKey, servicesApi, serviceUrl,
   type Source, useSource} from "../data/services";
 import {ChangeForm} from "../parts/action";
 import {type Change, Changes, Diff} from "../parts/diff";
+import {maskText, useValues, Values} from "../parts/values";
 import {Card, Choice, Empty, Heading, Lines, Loaded, Warnings}
   from "../parts/widgets";
 import {Yaml} from "../parts/yaml";
 import {link, serviceInUrl, serviceLink} from "../route";
 
-const example: Source = {yaml: `id: /hello
+const example = `id: /hello
 cmd: while true; do date; sleep 1; done
 instances: 1
 cpus: 0.1
 mem: 32
-`};
-
-const retryMs = 2000;
-
-/** Loads once for each `key`, and again while the cluster is unavailable. */
-function useOnce<T>(key: string, load: () => Promise<T>): Live<T> {
-  const [state, setState] = useState<Live<T> & {key?: string}>({});
-  useEffect(() => {
-    let wanted = true;
-    const attempt = () => wanted && load().then(
-      (data) => wanted && setState({key, data}),
-      (thrown) => {
-        const error = asApiError(thrown);
-        if (wanted) {
-          setState({key, error});
-        }
-        if (error.status === 0 || error.status >= 500) {
-          setTimeout(attempt, retryMs);
-        }
-      });
-    attempt();
-    return () => {
-      wanted = false;
-    };
-  }, [key]);
-  return state.key === key ? state : {};
-}
+# image: nginx
+# port: 80
+# domains: [hello.example]
+# env: {KEY: {secret: NAME}}
+`;
 
 /** Undefined for YAML and for mistakes, which the scheduler reads or names. */
 function asPlainJson(text: string): Definition | undefined {
@@ -107,35 +86,56 @@ async function dryRun(key: ServiceKey, text: string, revision?: string) {
   };
 }
 
+/** What the editor needs to know of apps, or of jobs. */
+export interface Editable {
+  dryRun: (key: ServiceKey, text: string, revision?: string) => Promise<{
+    changes?: Change[], definition?: Definition, warnings: string[],
+    steps: string[],
+  }>;
+  /** Resolves to the link of the next page. */
+  save: (key: ServiceKey, text: string, flags: Query, changes: Change[]) =>
+    Promise<string>;
+  back: (key: ServiceKey) => string;
+}
+
+const services: Editable = {
+  dryRun,
+  back: (key) => key.id ? serviceLink(key) : link("apps"),
+  async save(key, text, flags, [only, ...others]) {
+    const {response, target} = await submit(key, text, flags);
+    const id = key.id || (await response.json() as {id: string}).id;
+    return target ? serviceLink({...target, id})
+      : only?.kind === "app" && !others.length
+        ? serviceLink({...key, id: only.id}) : link("apps");
+  },
+};
+
 /** @param current What a deployment would replace; others may change it. */
-function Form({of, current = example}: {of: ServiceKey, current?: Source}) {
+export function Form({of, kind, current}: {
+  of: ServiceKey, kind: Editable, current: Source,
+}) {
   const [base, setBase] = useState(current);
   const [text, setText] = useState(current.yaml);
   const isOutdated = base.yaml !== current.yaml;
   const settled = useSettled(text);
   const check = useOnce(of.framework + current.yaml + settled,
-    () => dryRun(of, settled, current.revision));
+    () => kind.dryRun(of, settled, current.revision));
+  const [painted, toggle] = useValues(text, of.id ? maskText(text) : text);
   const startOver = () => {
     setBase(current);
     setText(current.yaml);
   };
   const deploy = async (force: string) => {
-    const {response, target}
-      = await submit(of, text, {force, revision: base.revision});
-    const id = of.id || (await response.json() as {id: string}).id;
-    const [only, ...others] = check.data?.changes ?? [];
-    location.hash = target ? serviceLink({...target, id})
-      : only?.kind === "app" && !others.length
-        ? serviceLink({...of, id: only.id}) : link("apps");
+    location.hash = await kind.save(of, text, {force, revision: base.revision},
+      check.data?.changes ?? []);
   };
   return <ChangeForm label="Deploy" change={deploy}
-    disabled={text !== settled || !check.data || isOutdated} cancel={
-      <a class="button" href={of.id ? serviceLink(of) : link("apps")}>Cancel</a>
-    }>
+    disabled={text !== settled || !check.data || isOutdated}
+    cancel={<a class="button" href={kind.back(of)}>Cancel</a>}>
     <div class="columns wide">
-      <Card title="Definition">
+      <Card title="Definition" tools={toggle}>
         <div class="editor"><div>
-          <Yaml text={text} hidden/>
+          <Yaml text={painted} hidden/>
           <textarea aria-label="Definition in JSON or YAML" spellcheck={false}
             autocapitalize="off" value={text}
             onInput={(event) => setText(event.currentTarget.value)}/>
@@ -165,7 +165,10 @@ function Form({of, current = example}: {of: ServiceKey, current?: Source}) {
   </ChangeForm>;
 }
 
-function Create() {
+export function Create({title, kind, yaml}: {
+  title: string, kind: Editable, yaml: string,
+}) {
+  const {project = ""} = useContext(IdentityContext);
   const key = serviceInUrl();
   const live = useFrameworks();
   // The root first: it has no parent.
@@ -173,11 +176,14 @@ function Create() {
     .sort((a, b) => a.parent_id.length - b.parent_id.length);
   const framework = key.framework || choices[0]?.id;
   return <>
-    <Heading title="Create an app or a pod">
+    <Heading title={title}>
       <Choice name="framework" label="Tenant"
         options={choices.map((one) => [one.id, one.name])}/>
     </Heading>
-    <Loaded live={live}>{() => framework ? <Form of={{...key, framework}}/>
+    <Loaded live={live}>{() => framework ? <Values shown>
+      <Form of={{...key, framework}} kind={kind}
+        current={{yaml: yaml.replace("id: ", `id: ${project}`)}}/>
+    </Values>
       : <Empty>No service framework runs.</Empty>}</Loaded>
   </>;
 }
@@ -187,11 +193,12 @@ function Edit({of}: {of: ServiceKey}) {
   return <>
     <Heading title={`Edit ${of.id}`}/>
     <Loaded live={live}>{(current) =>
-      <Form of={of} current={current}/>}</Loaded>
+      <Form of={of} kind={services} current={current}/>}</Loaded>
   </>;
 }
 
 export function Editor() {
   const key = serviceInUrl();
-  return key.id ? <Edit key={serviceUrl(key)} of={key}/> : <Create/>;
+  return key.id ? <Edit key={serviceUrl(key)} of={key}/>
+    : <Create title="Create an app or a pod" kind={services} yaml={example}/>;
 }

@@ -21,7 +21,7 @@ interface Service {
 }
 
 /** One row for each port. */
-async function loadEndpoints(framework: string) {
+export async function loadEndpoints(framework: string) {
   const {services} = await get<{services: Service[]}>(
     `${servicesApi(framework)}/agora/endpoints`, {}, schedulerTimeoutMs);
   return services.flatMap(({id, ports, instances, findings}) => {
@@ -30,6 +30,7 @@ async function loadEndpoints(framework: string) {
     return ports.map((port, index) => ({
       framework, id: String(id),
       port: `${port.name} (${port.protocol})`,
+      names: port.hosts ?? [],
       hosts: port.hosts?.join(", ") || "–",
       servicePort: [port.servicePort || "–",
         ...(port.published ?? []).map((one) => `public ${one}`)].join(", "),

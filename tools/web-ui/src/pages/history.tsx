@@ -4,6 +4,7 @@ import {type HistoryEvent, useHistory} from "../data/history";
 import type {Query} from "../data/http";
 import {useSettled} from "../data/live";
 import {plainWords, shortName} from "../format";
+import {Machine} from "../parts/machine";
 import {Table} from "../parts/table";
 import {Card, Choice, Filter, Heading, Loaded, toneOf, Warnings}
   from "../parts/widgets";
@@ -57,7 +58,8 @@ export function History({scope}: {scope: Query}) {
             {one.action.replaceAll("_", " ")}
           </span>},
         {name: "Role", width: 8, text: (one) => one.role},
-        {name: "Host", width: 10, text: (one) => one.hostname},
+        {name: "Machine", width: 10, cell: (one) => one.agent_id
+          ? <Machine id={one.agent_id} address={one.hostname}/> : one.hostname},
         {name: "Detail", text: (one) => [one.principal && `by ${one.principal}`,
           plainWords(one.message)].filter(Boolean).join(": ")},
       ]}/>

@@ -3,7 +3,8 @@
 import {useFrameworkName, usePermissions} from "../data/cluster";
 import {send, withQuery} from "../data/http";
 import {type Job, type JobKey, jobState, jobsUrl, type Run, runState,
-  runTrigger, startRun, triggerOf, useAnswer} from "../data/jobs";
+  runTrigger, startRun, triggerOf, useAnswer, useJobSource}
+  from "../data/jobs";
 import {ago, counted, dateTime, number, until, zonedTime} from "../format";
 import {Action} from "../parts/action";
 import {Health} from "../parts/health";
@@ -15,6 +16,7 @@ import {MeasuredUse} from "../parts/usage";
 import {Why} from "../parts/why";
 import {Badge, Card, currentTab, Facts, Heading, Loaded, Tabs}
   from "../parts/widgets";
+import {DefinitionCard} from "../parts/yaml";
 import {link, linkWith, parameter, serviceInUrl} from "../route";
 import {BackfillAction, Backfills, StepGrid} from "./backfills";
 import {History} from "./history";
@@ -28,6 +30,8 @@ function Actions({framework, job}: {framework: string, job: Job}) {
     location.hash = link("run", {framework, id});
   };
   return <>
+    {!job.id.includes("/_") && <a class="button primary"
+      href={link("edit-job", {framework, id: job.id})}>Edit</a>}
     <Action label="Run now" title={`Run ${job.id}?`}
       change={(_, fields) => run(fields)}>
       <p>This runs it once, and then the jobs that follow it.</p>
@@ -91,6 +95,10 @@ function JobHistory({framework, id}: JobKey) {
   </>}</Loaded>;
 }
 
+function JobDefinition(key: JobKey) {
+  return <DefinitionCard live={useJobSource(key)}/>;
+}
+
 const tabs = ["runs", "grid", "timeline", "definition"];
 
 export function JobPage() {
@@ -128,9 +136,7 @@ export function JobPage() {
       {currentTab(tabs) === "grid"
         && <><Backfills {...key}/><StepGrid {...key}/></>}
       {currentTab(tabs) === "timeline" && <JobHistory {...key}/>}
-      {currentTab(tabs) === "definition" && <Card>
-        <pre class="padded">{JSON.stringify(job.definition, null, 2)}</pre>
-      </Card>}
+      {currentTab(tabs) === "definition" && <JobDefinition {...key}/>}
     </>}</Loaded>
   </>;
 }

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+import {usePermissions} from "../data/cluster";
 import {type Job, type JobList, jobState, runState, triggerOf, useJobs}
   from "../data/jobs";
 import {useSettled} from "../data/live";
@@ -54,7 +55,12 @@ export function Jobs() {
   const live = useJobs(
     {only: parameter("framework"), search: useSettled(search), failing});
   return <>
-    <Heading title="Jobs"/>
+    <Heading title="Jobs">
+      {usePermissions().operate && <a class="button primary"
+        href={link("edit-job", {framework: parameter("framework")})}>
+        Create job
+      </a>}
+    </Heading>
     <Card tools={<>
       <Filter label="Filter by id"/>
       <TenantChoice frameworks={live.data?.frameworks}/>
@@ -64,7 +70,8 @@ export function Jobs() {
       <Loaded live={live}>{(all) => <JobTable all={all} search={search}
         empty={search || failing ? "No job matches the filters."
           : "No jobs yet. A job is a command that runs on a schedule or after "
-            + "other jobs; create one with “agora job deploy”."}/>}</Loaded>
+            + "other jobs; create one here, or with “agora job deploy”."}/>
+      }</Loaded>
     </Card>
   </>;
 }

@@ -31,7 +31,7 @@ export function Login({refusal, onToken}: {
     <label>Token <input type="password" name="token" required autofocus
       pattern="[ -~]+" autocomplete="off"/></label>
     <button class={sso ? "" : "primary"}>Log in</button>
-    <p class="muted">An administrator makes a token with <code>agora token
-      create</code>. It is kept until you close this tab.</p>
+    <p class="muted">An administrator makes a token under Tokens, or with <code>
+      agora token create</code>. It is kept until you close this tab.</p>
   </form>;
 }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import {get} from "../data/http";
 import {useLive} from "../data/live";
+import {Machine} from "../parts/machine";
 import {Table} from "../parts/table";
 import {
   Badge, Card, Empty, Facts, Heading, Loaded, Warnings,
@@ -61,8 +62,8 @@ function Services({rows}: {rows: Service[]}) {
 function Agents({rows}: {rows: Agent[]}) {
   return <Card title="Agents">
     <Table rows={rows} empty="No agent is shown." columns={[
-      {name: "Agent", width: 15, order: (one) => one.hostname, cell: (one) =>
-        <a href={link("agent", {id: one.agent_id})}>{one.hostname}</a>},
+      {name: "Machine", width: 15, order: (one) => one.hostname, cell: (one) =>
+        <Machine id={one.agent_id} address={one.hostname}/>},
       {name: "Address", width: 14, text: (one) => one.address ?? ""},
       {name: "Subnet", width: 15, text: (one) => one.subnet ?? ""},
       {name: "Used", width: 11, text: ({condition, addresses_limit: limit}) =>

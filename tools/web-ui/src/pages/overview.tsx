@@ -151,7 +151,7 @@ export function Overview({status: live}: {status: Live<Status>}) {
           <Attention status={status} apps={apps}/>}</Loaded>
       </Card>
       <div class="columns">
-        {tile("agents", "Agents", status.agents_attached)}
+        {tile("agents", "Machines", status.agents_attached)}
         {tile("tasks", "Active tasks", status.tasks_active)}
         {tile("apps", "Apps", services.data?.items.length,
           !services.data?.hasSilent)}

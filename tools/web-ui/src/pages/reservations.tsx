@@ -4,9 +4,10 @@ import type {Usage} from "../data/cluster";
 import {get, slowTimeoutMs} from "../data/http";
 import {useLive} from "../data/live";
 import {ago, amount, amounts, bytes, matchesApp, shortName} from "../format";
+import {Machine} from "../parts/machine";
 import {type Column, Table} from "../parts/table";
 import {Card, Filter, Heading, Loaded} from "../parts/widgets";
-import {link, parameter} from "../route";
+import {parameter} from "../route";
 
 interface Place {
   agent_id: string;
@@ -22,8 +23,8 @@ function appOf({labels}: Pick<Place, "labels">): string {
 }
 
 const placeColumns: Column<Place>[] = [
-  {name: "Agent", width: 12, order: (one) => one.hostname, cell: (one) =>
-    <a href={link("agent", {id: one.agent_id})}>{one.hostname}</a>},
+  {name: "Machine", width: 12, order: (one) => one.hostname, cell: (one) =>
+    <Machine id={one.agent_id} address={one.hostname}/>},
   {name: "Role", width: 10, text: (one) => one.role},
 ];
 
@@ -35,7 +36,7 @@ interface Volume {
   problem: string;
 }
 
-type Local = Place & Volume &
+export type Local = Place & Volume &
   {size: number, disk: string, used_bytes?: number, backed_up?: number};
 type External = Volume & {driver: string, bytes: number, hosts: string[]};
 
@@ -58,7 +59,7 @@ const localColumns: Column<Local>[] = [...placeColumns,
   ...stateColumns];
 
 const externalColumns: Column<External>[] = [
-  {name: "Agent", width: 12, text: (one) => one.hosts.join(", ") || "–"},
+  {name: "Machine", width: 12, text: (one) => one.hosts.join(", ") || "–"},
   {name: "Role", width: 10, text: (one) => one.role},
   {name: "Volume", width: 15, text: (one) => one.id},
   {name: "Size", width: 7, order: (one) => one.bytes,
@@ -72,9 +73,20 @@ interface Lists {
   external?: External[];
 }
 
-export function Reservations() {
-  const live = useLive("reservations", () =>
+export function useReservations() {
+  return useLive("reservations", () =>
     get<Lists>("/agora/reservations", {}, slowTimeoutMs));
+}
+
+export function ExternalVolumes({all}: {all: External[]}) {
+  return !all.length ? null : <Card title="External volumes"><Table
+    rows={all.filter((one) =>
+      matchesApp(parameter("q"), one.role, one.id, ...one.hosts))}
+    empty="None matches the filter." columns={externalColumns}/></Card>;
+}
+
+export function Reservations() {
+  const live = useReservations();
   const isWanted = ({hostname, role, id = "", labels}: Place) =>
     matchesApp(parameter("q"), hostname, role, id, appOf({labels}));
   return <>
@@ -92,10 +104,7 @@ export function Reservations() {
       <Card title="Persistent volumes"><Table rows={volumes.filter(isWanted)}
         empty="No volumes. Resident apps and “agora volume create” make them."
         columns={localColumns}/></Card>
-      {external.length > 0 && <Card title="External volumes"><Table
-        rows={external.filter((one) =>
-          matchesApp(parameter("q"), one.role, one.id, ...one.hosts))}
-        empty="None matches the filter." columns={externalColumns}/></Card>}
+      <ExternalVolumes all={external}/>
     </>}</Loaded>
   </>;
 }

@@ -6,6 +6,7 @@ import {jobsUrl, type Run, runState, runTrigger, startRun, useAnswer,
   type Workflow} from "../data/jobs";
 import {dateTime, number, shortName} from "../format";
 import {Action} from "../parts/action";
+import {Machine} from "../parts/machine";
 import {Table} from "../parts/table";
 import {Timeline, took} from "../parts/timeline";
 import {Why} from "../parts/why";
@@ -85,8 +86,8 @@ function Attempts({run}: {run: Run}) {
           </a>},
         {name: "State", order: taskState,
           cell: (one) => <Badge state={taskState(one)}/>},
-        {name: "Agent", order: (one) => one.host, cell: (one) =>
-          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
+        {name: "Machine", order: (one) => one.host, cell: (one) =>
+          <Machine id={one.agentId} address={one.host}/>},
         {name: "Took", width: 9, cell: took},
         {name: "Message", width: 38, text: (one) => one.message ?? ""},
       ]}/>

@@ -3,11 +3,9 @@
 // A task's files and output, which the master fetches from its agent.
 import type {ComponentChildren as Children} from "preact";
 import {useLayoutEffect, useMemo, useRef, useState} from "preact/hooks";
-import {agentApi} from "../data/cluster";
-import {type ApiError, asApiError, type Query, send, withQuery}
-  from "../data/http";
+import {type ApiError, asApiError} from "../data/http";
 import {useLive} from "../data/live";
-import type {Sandbox} from "../data/logs";
+import {askSandbox, type Sandbox} from "../data/logs";
 import {ago, bytes, withoutEscapes} from "../format";
 import {Table} from "../parts/table";
 import {Card, Choice, Empty, Failure, Loaded} from "../parts/widgets";
@@ -15,18 +13,6 @@ import {linkWith, parameter} from "../route";
 
 /** How much of a file's end is shown. */
 const tailBytes = 256 * 1024;
-
-/** A custom executor's task has no sandbox of its own, but a pod's task has. */
-function askSandbox(task: Sandbox, route: string, path: string,
-  query?: Query) {
-  const ask = (owner: string) => send("GET", withQuery(
-    `${agentApi(task.agent_id)}/files/${route}`, {...query, path:
-      `/frameworks/${task.framework_id}/executors/${owner}/runs/latest/${path}`,
-    }));
-  return ask(task.id).catch((error: ApiError) =>
-    error.status === 404 && task.executor_id ? ask(task.executor_id)
-      : Promise.reject(error));
-}
 
 /** Stays at its end when `content` changes, unless the reader scrolls up. */
 export function LogBox({content, children}: {

@@ -25,7 +25,7 @@ export function Search() {
     <Card title="Frameworks"><Loaded live={useFrameworkUsage()}>{(all) =>
       <FrameworkTable all={all} roles={roles} search={search} empty={empty}/>
     }</Loaded></Card>
-    <Card title="Agents"><Loaded live={useAgents()}>{(all) =>
+    <Card title="Machines"><Loaded live={useAgents()}>{(all) =>
       <AgentTable agents={findAgents(all, search)} empty={empty}/>
     }</Loaded></Card>
     <Card title="Tasks"><Loaded live={useTasks({search})}>{({tasks}) =>

@@ -8,11 +8,11 @@ import {useLive} from "../data/live";
 import {cpusBetween, loadContainers, type Statistics} from "../data/usage";
 import {amounts, bytes, dateTime, number, shortName} from "../format";
 import {Chart, type Point} from "../parts/chart";
+import {Machine} from "../parts/machine";
 import {Shell} from "../parts/shell";
 import {Badge, Card, currentTab, Empty, Facts, Heading, Loaded, Tabs}
   from "../parts/widgets";
 import {link, parameter} from "../route";
-import {useAgent} from "./agents";
 import {Logs} from "./logs";
 import {Files} from "./sandbox";
 import {Owner} from "./tasks";
@@ -47,7 +47,6 @@ function TaskUsage({task}: {task: Task}) {
 }
 
 function Details({task}: {task: Task}) {
-  const agent = useAgent(task.agent_id).data;
   const hasShell = usePermissions().operate && task.state === "TASK_RUNNING";
   const tabs = ["logs", ...hasShell ? ["shell"] : [], "files", "timeline"];
   const tab = currentTab(tabs);
@@ -58,9 +57,7 @@ function Details({task}: {task: Task}) {
       "Framework": <a href={link("framework", {id: task.framework_id})}>
         {useFrameworkName()(task.framework_id)}
       </a>,
-      "Agent": <a href={link("agent", {id: task.agent_id})}>
-        {agent?.hostname ?? task.agent_id}
-      </a>,
+      "Machine": <Machine id={task.agent_id} address={task.hostname}/>,
       "Resources": amounts(task.resources),
       "GPUs": task.gpus,
       "Launched": task.launched && dateTime(task.launched),

@@ -5,6 +5,7 @@ import {type Task, taskState, useFrameworkName, useTasks}
 import type {Query} from "../data/http";
 import {useSettled} from "../data/live";
 import {ago, amounts, counted, number, shortName} from "../format";
+import {Machine} from "../parts/machine";
 import {Table} from "../parts/table";
 import {Badge, Card, Choice, Filter, Heading, Loaded} from "../parts/widgets";
 import {link, linkWith, parameter} from "../route";
@@ -29,8 +30,8 @@ export function TaskTable({tasks, empty}: {tasks: Task[], empty: string}) {
       cell: (task) => <Badge state={taskState(task)}/>},
     {name: "App or job", order: (task) => task.app ?? "",
       cell: (task) => <Owner task={task}/>},
-    {name: "Host", order: (task) => task.hostname ?? "", cell: (task) =>
-      <a href={link("agent", {id: task.agent_id})}>{task.hostname}</a>},
+    {name: "Machine", order: (task) => task.hostname ?? "", cell: (task) =>
+      <Machine id={task.agent_id} address={task.hostname}/>},
     {name: "Framework", text: (task) => nameOf(task.framework_id)},
     {name: "Resources", width: 20, text: (task) => amounts(task.resources)},
     {name: "Launched", width: 11, order: (task) => task.launched,

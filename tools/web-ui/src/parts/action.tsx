@@ -53,8 +53,10 @@ export function ChangeForm({label, change, danger, disabled, cancel, children}:
 }
 
 /** A button that asks first. Its children say what will happen. */
-export function Action({label, title, change, danger, disabled, children}: {
+export function Action({label, title, change, danger, primary, disabled,
+  children}: {
   label: string, title: string, change: Change, danger?: boolean,
+  primary?: boolean,
   /** Whether it cannot be confirmed yet. */
   disabled?: boolean, children: Children,
 }) {
@@ -66,7 +68,8 @@ export function Action({label, title, change, danger, disabled, children}: {
     setTimeout(() => button.current?.focus());
   };
   return <>
-    <button ref={button} onClick={() => setOpen(true)}>{label}</button>
+    <button ref={button} class={primary ? "primary" : ""}
+      onClick={() => setOpen(true)}>{label}</button>
     {open && <Dialog title={title} onClose={close}>
       <ChangeForm label={label} danger={danger} disabled={disabled}
         change={(force, fields) => change(force, fields).then(close)}

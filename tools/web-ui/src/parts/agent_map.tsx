@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 import {useEffect, useRef, useState} from "preact/hooks";
-import {type Agent, agentState, share} from "../data/cluster";
+import {type Agent, agentState, machineName, share} from "../data/cluster";
 import {useEvent} from "../data/live";
 import {counted} from "../format";
 import {link} from "../route";
@@ -65,7 +65,7 @@ export function AgentMap({agents}: {agents: Agent[]}) {
       {key(loadColor(1), "full")}{key(maintenanceColor, "in maintenance")}
       {key(lostColor, "lost or unhealthy")}
       {pointed && <strong>
-        {pointed.hostname}: {agentState(pointed)}, {
+        {machineName(pointed)}: {agentState(pointed)}, {
           Math.round(loadOf(pointed) * 100)} %, {counted(pointed.tasks, "task")}
       </strong>}
     </div>

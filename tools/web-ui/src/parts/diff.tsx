@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+import {maskValue, useValues} from "./values";
 import {Empty} from "./widgets";
 
 /** The values in `value`, as JSON, by their path: "env.PORT", "ports[0]". */
@@ -22,7 +23,10 @@ export interface Change {
 
 /** The scheduler's own diff, which `agora apply` shows too. */
 export function Changes({of}: {of: Change[]}) {
-  return <>{of.map((change) => <div class="diff">
+  const [changes, toggle] = useValues(of, of.map((change) => ({...change,
+    fields: change.fields.map((one) => ({...one,
+      from: maskValue(one.from, one.key), to: maskValue(one.to, one.key)}))})));
+  return <>{changes.map((change) => <div class="diff">
     <strong>{change.action} {change.kind} {change.id}
       {change.restarts && ": restarts its instances"}</strong>
     {change.fields.map(({key, from, to, restarts}) => {
@@ -33,7 +37,7 @@ export function Changes({of}: {of: Change[]}) {
         {to !== null && <ins>+ {key}: {JSON.stringify(to)}{note}</ins>}
       </>;
     })}
-  </div>)}</>;
+  </div>)}{toggle && <div class="padded">{toggle}</div>}</>;
 }
 
 /** The fields in which two definitions differ. */
@@ -41,9 +45,15 @@ export function Diff({from, to}: {from: unknown, to: unknown}) {
   const [before, after] = [new Map(leaves(from)), new Map(leaves(to))];
   const changed = [...new Set([...before.keys(), ...after.keys()])]
     .filter((path) => before.get(path) !== after.get(path)).sort();
+  const lines = (one: unknown, other: unknown) => {
+    const [old, now] = [new Map(leaves(one)), new Map(leaves(other))];
+    return changed.map((path) => [path, old.get(path), now.get(path)]);
+  };
+  const [shown, toggle] = useValues(lines(from, to),
+    lines(maskValue(from, ""), maskValue(to, "")));
   return !changed.length ? <Empty>The definitions are the same.</Empty>
-    : <div class="diff">{changed.map((path) => <>
-      {before.has(path) && <del>− {path}: {before.get(path)}</del>}
-      {after.has(path) && <ins>+ {path}: {after.get(path)}</ins>}
-    </>)}</div>;
+    : <div class="diff">{shown.map(([path, old, now]) => <>
+      {old && <del>− {path}: {old}</del>}
+      {now && <ins>+ {path}: {now}</ins>}
+    </>)}{toggle && <p>{toggle}</p>}</div>;
 }

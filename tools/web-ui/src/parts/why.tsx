@@ -3,6 +3,7 @@
 import {type ServiceKey, useExplanation} from "../data/services";
 import {plainWords} from "../format";
 import {link} from "../route";
+import {Machine} from "./machine";
 import {Table} from "./table";
 import {Card, Lines, Loaded} from "./widgets";
 
@@ -22,8 +23,8 @@ export function Why({of, route, summary}: {
         </a>}
       </div>
       {why.agents.length > 0 && <Table rows={why.agents} empty="" columns={[
-        {name: "Agent", width: 25, cell: (one) =>
-          <a href={link("agent", {id: one.agentId})}>{one.host}</a>},
+        {name: "Machine", width: 25, cell: (one) =>
+          <Machine id={one.agentId} address={one.host}/>},
         {name: "Why its offer did not fit",
           text: (one) => one.reasons.join("; ")},
       ]}/>}

@@ -37,6 +37,8 @@ export function Card({title, tools, children}: {
 
 const tones: [string, RegExp][] = [
   ["good", /^(fine|healthy|running|active|connected|leader|ready|succeeded)$/],
+  ["good", /^(valid|done)$/],
+  ["warn", /^(pending|stale|missing|refused)$/],
   ["busy", /^(deploying|staging|starting|killing|draining|stopping|learner)$/],
   ["busy", /^(in progress|canary|holding|preempting|offered)$/],
   ["warn", /^(waiting|degraded|detached|awaited|deactivated|drained)$/],

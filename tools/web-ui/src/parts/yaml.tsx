@@ -1,7 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-/** The indentation with any dashes, a key, and the rest. */
-const lineParts = /^([ -]*)((?:"[^"]*"|[^\s"#:]+):(?= |$))?(.*)$/s;
+import type {Live} from "../data/live";
+import type {Source} from "../data/services";
+import {lineParts, maskText, useValues} from "./values";
+import {Card, Loaded} from "./widgets";
 
 /** Colors YAML or JSON line by line. Only the scheduler parses it. */
 export function Yaml({text, hidden}: {text: string, hidden?: boolean}) {
@@ -20,4 +22,12 @@ export function Yaml({text, hidden}: {text: string, hidden?: boolean}) {
         {"\n"}
       </>;
     })}</pre>;
+}
+
+export function DefinitionCard({live}: {live: Live<Source>}) {
+  const whole = live.data?.yaml ?? "";
+  const [text, toggle] = useValues(whole, maskText(whole));
+  return <Card tools={toggle}>
+    <Loaded live={live}>{() => <Yaml text={text}/>}</Loaded>
+  </Card>;
 }
