@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/forwarder.hpp"
 
+#include "actors/web/api/answer_codec.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -10,7 +12,8 @@ namespace agora::web {
 
 namespace {
 
-http_response sanitized(const std::string& origin, result<http_response> got) {
+http_response sanitized(const std::string& origin, bool is_leader,
+                        result<http_response> got) {
   if (!got && code_of(got.error()) == errc::limit_reached)
     return not_forwarded(response_for(got.error()));
   if (!got) {
@@ -22,6 +25,12 @@ http_response sanitized(const std::string& origin, result<http_response> got) {
   if (got->status < 200 || got->status / 100 == 3 || got->status == 401)
     return text_response(502, origin + " answered with the status "
                                 + std::to_string(got->status));
+  // A client takes 404 as proof that what it deletes is gone.
+  if (is_leader && got->status == 404 && !got->body.starts_with('{')
+      && older_wording::means(codes::unknown_request,
+                              fail(errc::not_found, got->body)))
+    return coded_error(fail(errc::version_mismatch,
+                            origin + " lacks this route; upgrade that node"));
   auto type = field_value(got->headers, "Content-Type");
   auto headers = inert_headers(
     type.starts_with("application/json") ? "application/json"
@@ -90,7 +99,7 @@ answer forward_to(http_proxy& proxy, const exchange& asked,
                 "https on a secure cluster");
   to.headers.emplace_back(forwarded_header, "true");
   proxy.forward(asked.request, to, asked.reply,
-                std::bind_front(sanitized, to.origin));
+                std::bind_front(sanitized, to.origin, to.owner.empty()));
   return answered();
 }
 
@@ -119,7 +128,8 @@ answer relay_call(const exchange& asked, const proxy_destination& to) {
   auto got = http_exchange(std::move(request), options);
   if (has_begun && !got)
     asked.reply->abort();
-  return has_begun ? answered() : sanitized(to.origin, std::move(got));
+  return has_begun ? answered()
+                   : sanitized(to.origin, to.owner.empty(), std::move(got));
 }
 
 } // namespace agora::web

@@ -176,6 +176,8 @@ answer serve_rebalance(master_reader& reader, const exchange& asked) {
   auto cluster
     = access_of_client(reader, asked, wish.tenant(), wish.services());
   const auto& method = asked.request.method;
+  if (wish.has_dry_run() && method != "POST")
+    return fail(errc::invalid_argument, "only a start has a dry run");
   auto plans = method == "POST"  ? plan_rebalance(cluster, *id)
                : method == "GET" ? read_rebalance(cluster.apps, *id)
                                  : cancel_rebalance(cluster.apps, *id);

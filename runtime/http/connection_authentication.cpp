@@ -27,8 +27,13 @@ void http_connection::authenticate() {
 
 void http_connection::on_authenticated(const result<principal_ptr>& who,
                                        const std::string& name) {
-  if ((who ? (*who)->level() == session::Principal::ANONYMOUS
-           : code_of(who.error()) == errc::unauthenticated)
+  // Their answers cost no more than a refusal. Balancers need the first, and
+  // the admin tool needs the second before it can show its token.
+  auto target = parser_->get().target();
+  auto is_free = who && (target == "/health" || target == "/agora/v1/ca");
+  if (!is_free
+      && (who ? (*who)->level() == session::Principal::ANONYMOUS
+              : code_of(who.error()) == errc::unauthenticated)
       && !server_.stranger_rates.admits(shown_.address,
                                         parser_->get()["X-Forwarded-For"],
                                         std::chrono::steady_clock::now()))

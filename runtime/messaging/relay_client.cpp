@@ -143,7 +143,7 @@ public:
       return bad;
     auto code = answer.substr(answer.find(' ') + 1, wanted.size());
     answer.erase(0, answer.find(end_of_head) + end_of_head.size());
-    has_served_ = code < "500";
+    has_served_ = code == wanted;
     if (code != wanted)
       return refusal(code, answer);
     return answer;
@@ -193,24 +193,34 @@ private:
   first_exchange first_{connection_, chosen_.server, answer_timeout};
 };
 
-result<unique_fd> connect_through_server(const std::string& node) {
-  // Schedulers name some addresses, and this one goes into a request line.
-  auto is_any = node == to_string(current().server);
-  if (!is_any && !is_token(node, ".-_:[]", 300))
-    return fail(errc::unreachable, quoted_excerpt(node) + " is no address");
+result<unique_fd> open_relay(const std::string& target) {
   auto own = process_credentials();
   server_call call;
   if (auto bad = own ? call.dial(*own) : own.error())
     return bad;
   auto token = *own ? (*own)->token : "";
   auto unread
-    = call.get(route + (is_any ? "master" : node),
+    = call.get(route + target,
                (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n")
                  + "Connection: Upgrade\r\nUpgrade: " + protocol + "\r\n",
                "101");
   if (!unread)
     return unread.error();
   return call.take_socket(std::move(*unread));
+}
+
+result<unique_fd> connect_through_server(const std::string& node) {
+  if (node == to_string(current().server)) {
+    // A server that is cut off from the leader thereby goes last.
+    auto leader = open_relay("leader");
+    return leader || code_of(leader.error()) != errc::unreachable
+             ? std::move(leader)
+             : open_relay("master");
+  }
+  // Schedulers name some addresses, and this one goes into a request line.
+  if (!is_token(node, ".-_:[]", 300))
+    return fail(errc::unreachable, quoted_excerpt(node) + " is no address");
+  return open_relay(node);
 }
 
 } // namespace

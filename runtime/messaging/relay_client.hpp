@@ -12,7 +12,8 @@
 
 namespace agora::relay {
 
-/// The route, before "master" or HOST:PORT, and the protocol of its Upgrade.
+/// The route, before "leader", "master" or HOST:PORT, and the protocol of its
+/// Upgrade.
 inline constexpr const char* route = "/agora/v1/relay/";
 inline constexpr const char* protocol = "agora";
 

@@ -99,6 +99,10 @@ class ChangesTest(ApiTest):
                 ("POST tokens", {"level": "KING"}, "malformed_message"),
                 ("POST tokens", "level=ADMIN", "malformed_message"),
                 ("PUT sso/provider", None, "invalid_argument"),
+                ("PUT sso/provider", {"client_id": "a"}, "invalid_argument"),
+                ("PUT backup/target", {"name": ""}, "invalid_argument"),
+                ("POST maintenance", {}, "invalid_argument"),
+                ("DELETE rebalance?dry_run=true", None, "invalid_argument"),
                 ("POST tokens", [], "invalid_argument"),
                 ("PUT roles/a/weight", {"role": "b", "weight": 2},
                  "invalid_argument"),
@@ -141,6 +145,16 @@ class ChangesTest(ApiTest):
              "--advertise", "127.0.0.1:1", "--key-file",
              self.cluster.directory / "master1/security/cluster.key"],
             check=True, capture_output=True)
+
+    def test_a_master_without_a_leader_gives_no_backup(self):
+        *lost, alone = sorted(self.cluster.masters,
+                              key=lambda one: one != self.cluster.leader())
+        self.addCleanup(self.cluster.await_ready)
+        for name in lost:
+            self.cluster.kill(name)
+            self.addCleanup(self.cluster.start, name)
+        self.assertIn(self.ask(
+            "GET backup", node=self.cluster.http[alone]).status, (502, 503))
 
     def test_each_caller_reaches_its_scheduler_without_its_id(self):
         tenant = self.create_token("--tenant", "shop")

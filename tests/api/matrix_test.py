@@ -18,6 +18,7 @@ HOLDERS = {
     "operate": {"operator"},
     "administer": set()}
 CANARY = "victim"
+REQUIRED = {"level": "VIEWER", "step": "START"}
 
 
 def routes():
@@ -48,8 +49,10 @@ class MatrixTest(ApiTest):
             found[1], "9" if found[1] == "number" else CANARY), path)
         takes_role = any((one["name"], one["in"]) == ("role", "query")
                          for one in operation["parameters"])
+        body = operation.get("requestBody", {}).get("content")
+        required = re.findall(r"'required': \['(\w+)'", str(body))
         return (f"{method} {path}" + f"?role={CANARY}" * takes_role,
-                "{}" if "requestBody" in operation else None)
+                body and {key: REQUIRED.get(key, "x") for key in required})
 
     def test_each_request_of_the_tool_has_a_route_or_is_internal(self):
         text = (ROOT / "proto/agora/session/tool.proto").read_text()
@@ -105,9 +108,12 @@ class MatrixTest(ApiTest):
 
         master = self.master
         self.assertTrue(any(
-            request(master, "/health", None, {
+            request(master, "/version", None, {
                 "X-Forwarded-For": "192.0.2.1", **bearer(None)}).status == 429
             for _ in range(20_000)))
         self.assertEqual(status("192.0.2.2"), 200)
+        for _ in range(200):
+            self.assertEqual(request(master, PREFIX + "ca", None, {
+                "X-Forwarded-For": "192.0.2.1", **bearer(None)}).status, 200)
         self.assertEqual(status("192.0.2.1", self.cluster.token), 200)
         eventually(lambda: status("192.0.2.1") == 200)

@@ -145,6 +145,8 @@ class RelayTest(ApiTest):
         self.assertEqual(self.open_relay(
             "127.0.0.1:%d" % task.getsockname()[1])[0], 404)
         self.assertEqual(self.open_relay(self.agent, "wrong")[0], 401)
+        self.assertEqual(self.open_relay(
+            self.agent, self.create_token("--join", "worker"))[0], 403)
         status, plain = self.open_relay(self.agent)
         self.assertEqual(status, 101)
         plain.sendall(b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")

@@ -7,15 +7,19 @@ Each app serves its secret, so the judge of all three is that app's own page.
 import concurrent.futures
 import contextlib
 import json
+import sys
 import threading
 import time
 import uuid
 
 import internet
-from host import REGISTRY, until
+from host import HERE, REGISTRY, until
 from outages import RETRIED_AFTER, leading_machine, lose
 from relay_costs import measure_relay
 from remote_laptop import NAME, URL, RemoteLaptop
+
+sys.path.append(str(HERE.parent / "web_ui"))
+from visitor import visitor  # noqa: E402
 
 IMAGE = f"{REGISTRY}/web"
 
@@ -86,7 +90,7 @@ class CurlUser:
 
         def attempt():
             text, _, status = self._laptop.run(
-                "curl", "-s", "--connect-timeout", "3", "-X", method,
+                "curl", "-s", "--connect-timeout", "3", "-m9", "-X", method,
                 URL + path, "--oauth2-bearer", self._token,
                 "-H", f"Idempotency-Key: {key}", "-w", "\n%{http_code}",
                 *(["--json", "@-"] if body else []),
@@ -134,6 +138,30 @@ class CurlUser:
         self.call("POST /agora/v1/moves", {"volume": "/curl/db"})
         until("it runs elsewhere", lambda: place()[1] != before[1])
         assert place()[0] == before[0], "its data are lost"
+
+
+class BrowserUser:
+    name = "browser"
+
+    def __init__(self, laptop, cluster):
+        self._do = laptop.cleanup.enter_context(visitor(prefix=laptop.prefix))
+        self._do("log_in", link=cluster.tokens["link"])
+        self._cluster = cluster
+
+    def release(self, key):
+        self._do("set_secret", name="browser/key", value=key)
+        self._do("deploy_app", definition={**web_app(self.name),
+                                           "labels": {"release": key}})
+
+    def look(self, key):
+        self._do("read_logs", app="/browser/web", text=f"started {key}")
+        self._do("create_job", definition={**job(self.name),
+                                           "id": f"/browser/{key}"})
+        self._do("run_job", job=f"/browser/{key}", text="reported")
+        token = self._do("create_token", name=key, level="viewer",
+                         project="browser")
+        (self._cluster.directory / f"{key}.token").write_text(token)
+        assert "/browser" in self._cluster.agora("whoami", token=key)
 
 
 def start_with_name(cluster):
@@ -193,7 +221,7 @@ def outage(cluster, host, laptop, users):
 
 def first_week(cluster):
     """The tool, curl and Chromium through 443 alone; the leader loses power."""
-    kinds = ToolUser, CurlUser
+    kinds = ToolUser, CurlUser, BrowserUser
     laptop = RemoteLaptop(cluster, internet.browser_trust(cluster),
                           [f"{kind.name}.example" for kind in kinds])
     for host in cluster.masters:
@@ -213,4 +241,6 @@ def first_week(cluster):
     laptop.resolve_first(host)
     lose(cluster, host, outage(cluster, host, laptop, users), 0, RETRIED_AFTER)
     for user in users:
-        assert laptop.page(f"{user.name}.example") == "tuesday"
+        until("its page is back",
+              lambda: laptop.page(f"{user.name}.example") == "tuesday")
+    laptop.cleanup.close()

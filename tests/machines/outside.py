@@ -63,6 +63,7 @@ class Outside:
 
     def __init__(self, network):
         self._namespace = network.add_outside(ROUTER_NUMBER)
+        self.enter = ["nsenter", f"--net=/run/netns/{self._namespace}"]
         with self.entered():
             Server("outside").listen(80)
 

@@ -26,11 +26,13 @@ SERVERS = HERE.parents[1] / "build/servers"
 
 
 def printed_tokens(output):
-    """Those of the three commands that `agorad init` prints."""
-    return {kind: re.search(rf"(?m)^  {command} (\S+)$", output)[1]
-            for kind, command in (("server", "agorad join --server"),
-                                  ("worker", "agorad join"),
-                                  ("login", "agora login"))}
+    """Those of the three commands that `agorad init` prints, and its link."""
+    found = {kind: re.search(rf"(?m)^  {command} (\S+)$", output)[1]
+             for kind, command in (("server", "agorad join --server"),
+                                   ("worker", "agorad join"),
+                                   ("login", "agora login"))}
+    link = re.search(r"https://\S+#invitation=\w+", output)
+    return {**found, **({"link": link[0]} if link else {})}
 
 
 class Production:

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 """A computer that reaches only port 443, through a cloud's 1:1 NAT."""
+import contextlib
 import logging
 import ssl
 import subprocess
@@ -9,8 +10,8 @@ from network import run
 
 NAME = "agora.example"
 URL = f"https://{NAME}"
-BOOT = """mount --bind hosts /etc/hosts
-          mount --bind certificates /etc/ssl/certs
+BOOT = """mount --bind "$0/hosts" /etc/hosts
+          mount --bind "$0/certificates" /etc/ssl/certs
           exec "$@" """
 
 
@@ -29,6 +30,10 @@ class RemoteLaptop:
         (self.home / "certificates/ca-certificates.crt").write_text("".join(
             map(ssl.DER_cert_to_PEM_cert, trust.get_ca_certs(True))))
         self.resolve_first(cluster.masters[0])
+        self.cleanup = contextlib.ExitStack()
+        # It makes the rest of a command line run on the laptop.
+        self.prefix = [*cluster.outside.enter, "unshare", "--mount", "sh",
+                       "-ec", BOOT, str(self.home)]
         pairs = ", ".join(f"{translated(host)} : {host.public}"
                           for host in cluster.masters)
         with cluster.outside.entered():
@@ -47,18 +52,19 @@ class RemoteLaptop:
                                key=lambda one: one is not first)))
 
     def start(self, *words, env=None, **options):
-        with self._cluster.outside.entered():
-            return subprocess.Popen(
-                ["unshare", "--mount", "sh", "-ec", BOOT, "sh", *words],
-                cwd=self.home, text=True, **options, env={
-                    "HOME": self.home, **(env or {}),
-                    "PATH": f"{self._cluster.programs}:/usr/bin"})
+        return subprocess.Popen(
+            [*self.prefix, *words], cwd=self.home, text=True, **options,
+            env={"HOME": self.home, **(env or {}),
+                 "PATH": f"{self._cluster.programs}:/usr/bin"})
 
     def run(self, *words, given="", env=None):
         """Returns the exit status and the output."""
         with self.start(*words, env=env, stdin=subprocess.PIPE,
                         stdout=subprocess.PIPE) as process:
-            output = process.communicate(given, timeout=300)[0]
+            try:
+                output = process.communicate(given, timeout=200)[0]
+            finally:
+                process.kill()
         logging.info("laptop: %.120s: status %d", " ".join(words[:3]),
                      process.returncode)
         return process.returncode, output
@@ -69,5 +75,5 @@ class RemoteLaptop:
         return output
 
     def page(self, host):
-        return self.run("curl", "-sf", "--connect-timeout", "3",
+        return self.run("curl", "-sf", "--connect-timeout", "3", "-m9",
                         f"https://{host}/")[1]

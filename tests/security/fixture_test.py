@@ -118,6 +118,24 @@ def write_projects(archive):
              "--exclude=LOG*", "-C", home, "master1", "shop.token"], check=True)
 
 
+def create_token_once(cluster):
+    return json.loads(request(
+        cluster.http["master1"], "/agora/v1/tokens", '{"level": "VIEWER"}',
+        {"Idempotency-Key": "fixture"}).data)["token"]
+
+
+def write_receipts(archive):
+    """Makes a fixture with the receipt of a request that created a token."""
+    with Cluster(secure=True, agents=0) as cluster:
+        home = cluster.directory
+        (home / "first.token").write_text(create_token_once(cluster))
+        cluster.kill("master1")
+        subprocess.run(
+            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
+             "--exclude=LOG*", "-C", home, "master1", "first.token"],
+            check=True)
+
+
 class FixtureTest(unittest.TestCase):
     def unpack(self, archive):
         cluster = Cluster(
@@ -140,6 +158,13 @@ class FixtureTest(unittest.TestCase):
 
     def read(self, cluster, name):
         return (cluster.directory / name).read_text().strip()
+
+    def test_receipt_of_a_change(self):
+        cluster = self.unpack(FIXTURES / "receipts-24.tar.xz")
+        cluster.start("master1")
+        cluster.leader()
+        self.assertEqual(create_token_once(cluster),
+                         self.read(cluster, "first.token"))
 
     def test_token_of_a_project(self):
         cluster = self.unpack(FIXTURES / "projects-24.tar.xz")

@@ -251,6 +251,9 @@ class ProjectWorkTest(ProjectsBase):
             ("VIP", {"portDefinitions": [{"labels": {"VIP_0": "/a:1"}}]}),
             ("secret victim/users", {"domains": ["c.example"], "http": {
                 "paths": {"/": {"users": {"secret": "victim/users"}}}}}),
+            ("secret repositories/offsite", {
+                "secrets": {"repositories/offsite": {"source": "shop/key"}},
+                "env": {"A": {"secret": "repositories/offsite"}}}),
             ("framework", {"failover": {}, "instances": 1}),
             ("privileges", {"csi": "driver", "daemon": True,
                             "instances": None}),
@@ -305,6 +308,16 @@ class ProjectWorkTest(ProjectsBase):
         expect("privileges", "POST", "/v2/pods",
                {**pod, "linuxInfo": {"seccomp": {"unconfined": True}}})
         self.assertEqual(self.send("POST", "/v2/pods", pod)[0], 201)
+
+    def test_its_path_on_a_shared_domain_stays(self):
+        for group in "victim", "shop":
+            self.put(None, self.app(
+                f"/{group}/part", instances=0, domains=["both.example"],
+                http={"prefix": f"/{group}"}))
+        path = "/v2/apps/shop/part"
+        self.assertEqual(self.send("PATCH", path, {"mem": 40})[0], 200)
+        self.assertEqual(self.send(
+            "PATCH", path, {"http": {"prefix": "/victim/login"}})[0], 403)
 
     def test_what_an_administrator_has_given_more_is_read_only(self):
         self.agora("secret", "set", "host-key", stdin="x")

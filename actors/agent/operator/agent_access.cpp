@@ -4,8 +4,6 @@
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/backup_jobs.hpp"
-#include "runtime/contract/task_names.hpp"
 #include "runtime/security/project_access.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
@@ -21,23 +19,16 @@ bool is_project_file(const project_scope& project,
                      const std::vector<std::string>& place) {
   if (place.size() < 2)
     return false;
+  // Other files may have what an administrator has given the app, or the keys
+  // of a repository. `cp` asks whether the token may enter the task.
+  constexpr size_t file_depth = 4;
+  auto is_log = place.size() < file_depth || place.back().starts_with("stdout")
+                || place.back().starts_with("stderr");
   // A pod's files are also below its executor, whose id is that of its
   // instance.
-  if (!project.has_task(place[1]))
-    return project.has_task(place[1] + ".pod");
-  auto path = origin_of_task(place[1]).path;
-  auto job = path.substr(path.rfind('/'));
-  // The scratch files of restic have the keys of the repository.
-  auto runs_restic = std::ranges::any_of(
-    std::array{backup_jobs::backup, backup_jobs::list, backup_jobs::restore,
-               backup_jobs::load, backup_jobs::verify},
-    [&](const char* name) {
-      return job.starts_with(name);
-    });
-  return !runs_restic || place.size() < 4
-         || (place.size() == 4
-             && (place[3].starts_with("stdout")
-                 || place[3].starts_with("stderr")));
+  return is_log
+         && (project.has_task(place[1]) ? place.size() <= file_depth
+                                        : project.has_task(place[1] + ".pod"));
 }
 
 } // namespace

@@ -8,6 +8,7 @@
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/resources/named_volumes.hpp"
 
 namespace agora::service {
@@ -59,9 +60,13 @@ std::string reach_of_names(const project_scope& project, const App& app) {
 
 std::string reach_of_process(const project_scope& project, const App& app,
                              bool in_pod) {
-  for (const auto& entry : app.secrets())
-    if (!project.has_secret(entry.second.source()))
-      return "the secret " + entry.second.source();
+  for (const auto& [name, secret] : app.secrets()) {
+    if (!project.has_secret(secret.source()))
+      return "the secret " + secret.source();
+    // In the app's backup jobs, this name stands for the repository's password.
+    if (name.starts_with(backup_jobs::secret_prefix))
+      return "the secret " + name;
+  }
   if (!app.executor().empty())
     return "an executor";
   return reach_of(project, task_info(app, {}), in_pod);

@@ -29,8 +29,32 @@ session::Receipt receipt_for(const operator_call& call) {
   return receipt;
 }
 
-std::string sealing_context(const session::Receipt& receipt) {
-  return "receipt " + receipt.id();
+constexpr const char* receipt_context = "receipt";
+
+/// The log does not have the client's key, and a rotation seals no receipt
+/// again. So even a stolen cluster key reveals no token in an old backup.
+std::string key_of_client(const operator_call& call) {
+  const auto& key = call.request.idempotency_key();
+  return hmac_sha256(key, "first half") + hmac_sha256(key, "second half");
+}
+
+/// A client's key may be easy to guess, so a token needs the cluster's too.
+std::string seal_answer(const operator_call& call,
+                        const session::ToolResponse& response) {
+  auto sealed = siv_encrypt(key_of_client(call), receipt_context,
+                            response.SerializeAsString());
+  return response.has_token() ? call.context.settings.authority->key().seal(
+           receipt_context, sealed)
+                              : sealed;
+}
+
+std::optional<std::string> unseal_answer(const operator_call& call,
+                                         const std::string& sealed) {
+  const auto& authority = call.context.settings.authority;
+  auto inner = authority ? authority->key().unseal(receipt_context, sealed)
+                         : std::nullopt;
+  return siv_decrypt(key_of_client(call), receipt_context,
+                     inner.value_or(sealed));
 }
 
 status replay(const operator_call& call, const session::Receipt& stored,
@@ -38,10 +62,7 @@ status replay(const operator_call& call, const session::Receipt& stored,
   if (stored.request() != asked.request())
     return fail(errc::conflict,
                 "this idempotency key was used for another request");
-  const auto& authority = call.context.settings.authority;
-  auto bytes = authority ? authority->key().unseal(sealing_context(stored),
-                                                   stored.response())
-                         : stored.response();
+  auto bytes = unseal_answer(call, stored.response());
   session::ToolResponse response;
   if (!bytes || !response.ParseFromString(*bytes))
     return fail(errc::already_exists,
@@ -75,12 +96,7 @@ status receipt_handler::handle(const operator_call& call,
       continue;
     session::ToolResponse response;
     asked->fill(response);
-    // The answer may be a new token.
-    const auto& authority = call.context.settings.authority;
-    auto plain = response.SerializeAsString();
-    receipt.set_response(
-      authority ? authority->key().seal(sealing_context(receipt), plain)
-                : plain);
+    receipt.set_response(seal_answer(call, response));
     in_flight_.insert(asked->receipt = receipt.id());
     *entry.mutable_receipt() = receipt;
   }

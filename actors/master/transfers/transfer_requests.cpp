@@ -52,6 +52,19 @@ status check_transfer_request(const operator_call& call,
   return check_maintenance(call.context.state, asked.drain());
 }
 
+/// A move takes along all volumes that a task uses together with its own.
+status check_project_volumes(const operator_call& call,
+                             const volume::TransferList& planned) {
+  auto project = project_of(call.context.principal_of(call.session));
+  for (const auto& item : planned.transfers())
+    for (const auto& part : item.transfer().from())
+      if (project && part.disk().has_persistence()
+          && !project.has_volume(item.transfer().role(),
+                                 part.disk().persistence().id()))
+        return outside_of(project);
+  return {};
+}
+
 void propose_with_answer(const operator_call& call, cluster::Entry entry,
                          const volume::TransferList& answer) {
   auto why = call.why();
@@ -81,6 +94,8 @@ status transfer_handler::set_transfer(const operator_call& call) {
   auto list = plan_transfers(context_, asked, next_id_);
   if (!list)
     return list.error();
+  if (auto denied = check_project_volumes(call, *list))
+    return denied;
   if (call.request.dry_run()) {
     call.answer().set_transfers(list->SerializeAsString());
     return {};

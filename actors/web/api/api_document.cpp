@@ -56,6 +56,13 @@ json_value parameter(const std::string& name, const char* place,
                      {"schema", std::move(schema)}};
 }
 
+json_value body_schema(const api_route& route, const json_object& keys) {
+  auto schema = of_type("object").set("properties", keys);
+  if (!route.required.empty())
+    schema.set("required", json_array(1, std::string{route.required}));
+  return schema.set("additionalProperties", false);
+}
+
 class document_writer {
 public:
   json_value write(const std::string& version) {
@@ -110,11 +117,8 @@ private:
                json_object{{"required", true}, {"content", raw_content()}});
     else if (!keys.empty())
       made.set("requestBody",
-               json_object{
-                 {"required", needs_body(route)},
-                 {"content", content(of_type("object")
-                                       .set("properties", std::move(keys))
-                                       .set("additionalProperties", false))}});
+               json_object{{"required", needs_body(route)},
+                           {"content", content(body_schema(route, keys))}});
     return made;
   }
 

@@ -3,12 +3,22 @@
 #include "actors/web/api/backup_route.hpp"
 
 #include "actors/mesos_api/protocol/streamed_answer.hpp"
-#include "runtime/http/http_proxy.hpp"
+#include "actors/web/destinations.hpp"
 #include "storage/log/backup_parts.hpp"
 
 namespace agora::web {
 
-answer send_backup(master_reader& reader, const exchange& asked) {
+answer send_backup(const master_handles& node, const exchange& asked) {
+  // Any master reads its own copy, and that of a standby may be days behind.
+  auto proof = master_reader{node, nullptr}.ask(
+    &session::ToolRequest::mutable_get_machines);
+  if (!proof && code_of(proof.error()) == errc::not_leader) {
+    auto leader = leader_destination(node, asked);
+    return leader ? relay_call(asked, *leader) : leader.error();
+  }
+  if (!proof)
+    return proof.error();
+  master_reader reader{node, asked.who()};
   mesos::streamed_body body{asked.reply,
                             inert_headers("application/octet-stream")};
   std::string unsent;

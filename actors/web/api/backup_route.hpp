@@ -6,8 +6,8 @@
 
 namespace agora::web {
 
-/// Streams this master's state as the file of `agora backup`, at the client's
+/// Streams the leader's state as the file of `agora backup`, at the client's
 /// pace. A failure breaks the stream, so no part passes for the whole.
-answer send_backup(master_reader& reader, const exchange& asked);
+answer send_backup(const master_handles& node, const exchange& asked);
 
 } // namespace agora::web

@@ -46,7 +46,7 @@ void add_defaults(const exchange& asked, session::ToolRequest& request) {
     request.set_end_login(given->token);
 }
 
-answer serve_row(const api_route& route,
+answer serve_row(const master_handles& node, const api_route& route,
                  const std::vector<std::string>& captures,
                  master_reader& reader, const exchange& asked) {
   auto key = idempotency_key_of(asked);
@@ -56,7 +56,7 @@ answer serve_row(const api_route& route,
   if (!request)
     return request.error();
   if (request->has_read_backup())
-    return send_backup(reader, asked);
+    return send_backup(node, asked);
   add_defaults(asked, *request);
   if (!key->empty() && class_of(*request) == tool_request_class::change)
     request->set_idempotency_key(*key);
@@ -80,9 +80,10 @@ answer dispatch(const leader_routes& leader, exchange& asked) {
     return found.refusal(text_response);
   const auto& route = *found.route->handler;
   auto for_read = route.row == "read_backup" ? lane::download : lane::bulk;
-  return leader.routes.run(
-    route.method() == "GET" ? for_read : lane::quick, std::move(asked),
-    leader.at_leader(std::bind_front(serve_row, route, found.captures)));
+  return leader.routes.run(route.method() == "GET" ? for_read : lane::quick,
+                           std::move(asked),
+                           leader.at_leader(std::bind_front(
+                             serve_row, leader.node, route, found.captures)));
 }
 
 /// It is no secret, and a client needs it before it can show a token.

@@ -17,6 +17,12 @@ namespace {
 
 constexpr std::chrono::seconds node_timeout{3};
 
+bool is_person(session::Principal::Level level) {
+  using session::Principal;
+  return level == Principal::ADMIN || level == Principal::OPERATOR
+         || level == Principal::VIEWER || level == Principal::INVITED;
+}
+
 result<owned_socket> connect_to_member(const session::MasterList& list,
                                        uint32_t number,
                                        std::chrono::seconds timeout) {
@@ -25,13 +31,6 @@ result<owned_socket> connect_to_member(const session::MasterList& list,
         address && one.number() == number)
       return tcp_connect(*address, timeout);
   return fail(errc::unreachable, "this master is not a member");
-}
-
-/// The leader saves the client a second connection, unless it has just died.
-result<owned_socket> connect_to_any_master(const session::MasterList& list) {
-  auto leader = connect_to_member(list, list.leader(), std::chrono::seconds{1});
-  return leader ? std::move(leader)
-                : connect_to_member(list, list.answered_by(), node_timeout);
 }
 
 /// Tasks listen on the cluster's machines too, but have no such certificate.
@@ -109,6 +108,11 @@ answer node_relay::serve(const exchange& asked, const std::string& wanted) {
       != relay::protocol)
     return fail(errc::invalid_argument,
                 "this route needs the header `Upgrade: agora`");
+  // A node is known by its address, and would have this master's here.
+  if (const auto& who = asked.who();
+      is_authenticated(who) && !is_person(who->level()))
+    return fail(errc::permission_denied,
+                "the relay is not for the level " + name_of(who->level()));
   auto list = master_reader{node_, nullptr}.masters();
   if (!list)
     return list.error();
@@ -124,9 +128,14 @@ answer node_relay::serve(const exchange& asked, const std::string& wanted) {
     = is_member
       || (to && (is_on_server || is_machine(to->host))
           && (!is_authenticated(asked.who()) || has_node_certificate(*to)));
-  auto socket = wanted == "master" ? connect_to_any_master(*list)
-                : is_node          ? tcp_connect(*to, node_timeout)
-                                   : fail(errc::not_found, "");
+  // The leader may have just died, and the client has other masters to ask.
+  constexpr std::chrono::seconds leader_timeout{1};
+  auto socket = wanted == "leader"
+                  ? connect_to_member(*list, list->leader(), leader_timeout)
+                : wanted == "master"
+                  ? connect_to_member(*list, list->answered_by(), node_timeout)
+                : is_node ? tcp_connect(*to, node_timeout)
+                          : fail(errc::not_found, "");
   ++(socket ? opened_ : refused_);
   if (!socket)
     return fail(errc::not_found,

@@ -19,7 +19,7 @@ public:
   }
 
   /// Blocks until the node is reached.
-  /// @param wanted HOST:PORT, or "master" for the leader or else this master.
+  /// @param wanted HOST:PORT, "leader", or "master" for this one.
   /// @returns errc::not_found, the same for all that is no node of the cluster
   ///          or does not answer, so that it tells nothing of other ports.
   answer serve(const exchange& asked, const std::string& wanted);

@@ -179,7 +179,7 @@ std::vector<route_parameter> parameters_of(const api_route& route) {
 }
 
 bool needs_body(const api_route& route) {
-  return !route.raw_body.empty()
+  return !route.raw_body.empty() || !route.required.empty()
          || (route.method() != "POST"
              && std::ranges::count(parameters_of(route), route_parameter::body,
                                    &route_parameter::place)
@@ -195,6 +195,9 @@ bind_request(const api_route& route, const std::vector<std::string>& captures,
   // Without their fields, many requests remove what they would set.
   if (body.empty() && needs_body(route))
     return fail(errc::invalid_argument, "the body is empty");
+  if (auto given = parse_json(route.required.empty() ? "" : body);
+      given && (*given)[route.required].text().empty())
+    return bad_parameter(std::string{route.required}, "must be given, as text");
   session::ToolRequest request;
   if (field_value(query, "dry_run") == "true")
     request.set_dry_run(true);

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <thread>
 
 namespace agora {
 
@@ -111,9 +112,17 @@ std::string token_for_tenant(const std::string& tokens,
 }
 
 result<std::string> fetch_ca(const node_address& server,
+                             std::chrono::milliseconds timeout,
                              const std::string& fingerprint) {
   auto url = to_string(server);
+  auto deadline = std::chrono::steady_clock::now() + timeout;
   auto got = relay::read_ca(fingerprint.empty());
+  // A master may be starting, and each try takes another of the servers.
+  while (!got && code_of(got.error()) == errc::unreachable
+         && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    got = relay::read_ca(fingerprint.empty());
+  }
   if (!got && code_of(got.error()) == errc::unauthenticated)
     return fail(errc::invalid_config,
                 text_of(got.error())
@@ -140,7 +149,7 @@ result<credentials_ptr> given_credentials(const tool_settings& settings,
   if ((given && *given) || !relay::is_server(settings.masters.front())
       || !other_ca.empty() || !settings.ca_file.empty())
     return given;
-  auto ca = fetch_ca(settings.masters.front());
+  auto ca = fetch_ca(settings.masters.front(), settings.timeout / 2);
   return ca ? read_credentials("", settings.token_file, *ca) : ca.error();
 }
 

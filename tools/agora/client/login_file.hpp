@@ -60,6 +60,7 @@ std::string token_for_tenant(const std::string& tokens,
 /// Asks https://NAME for its cluster's CA.
 /// @param fingerprint If set, it takes the place of the server's certificate.
 result<std::string> fetch_ca(const node_address& server,
+                             std::chrono::milliseconds timeout,
                              const std::string& fingerprint = {});
 
 /// From flags or the environment. If those have no CA, it is `other_ca`, or

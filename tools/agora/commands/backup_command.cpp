@@ -66,10 +66,18 @@ result<node_address> proven_leader(const tool_settings& settings) {
   request.mutable_get_status();
   if (auto answer = cluster.ask(std::move(request)); !answer)
     return std::move(answer.error());
-  auto reached = relay::parse_masters(cluster.answered_by());
-  if (!reached)
-    return std::move(reached.error());
-  return reached->front();
+  if (relay::inner_url().empty())
+    return parse_address(cluster.answered_by());
+  // The next connection to the server's address may lead to another master.
+  session::ToolRequest members;
+  members.mutable_get_masters();
+  auto list = cluster.ask(std::move(members));
+  if (!list)
+    return std::move(list.error());
+  for (const auto& one : list->masters().masters())
+    if (one.number() == list->masters().leader())
+      return parse_address(one.address());
+  return fail(errc::unreachable, "the leader has just changed; try again");
 }
 
 result<node_address> master_with(const tool_settings& settings,

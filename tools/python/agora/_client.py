@@ -6,6 +6,7 @@ from __future__ import annotations
 import logging
 import os
 import threading
+import re
 import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
@@ -27,6 +28,9 @@ LOG_WAIT_SECONDS = 10
 LONGEST_POLL_SECONDS = 0.2
 # After the end of a deployment, as the default of --wait-timeout.
 VERDICT_SECONDS = 600
+
+# Masters ignore a key there, so a repeat could be refused although all is done.
+UNKEYED_ROUTES = r"/agora/v1/(masters|leader|log|retained|orphans/decisions)"
 
 
 def _at(route: str, name: str) -> str:
@@ -88,8 +92,10 @@ class Client:
         """
         method, path = method.upper(), _at("/agora/v1", path)
         if method != "GET":
-            return dict(self._transport.send(method, target(path, query), body,
-                                             key=key or uuid.uuid4().hex))
+            has_receipt = not re.match(UNKEYED_ROUTES, path)
+            return dict(self._transport.send(
+                method, target(path, query), body,
+                key=(key or uuid.uuid4().hex) if has_receipt else None))
         if body is not None or key:
             raise TypeError("GET takes neither a body nor a key")
         whole = self.read_master(path, **query)

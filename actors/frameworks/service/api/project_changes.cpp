@@ -48,6 +48,8 @@ std::string reach_of_spec(const project_scope& project, const Spec& spec) {
 struct balancer_claims {
   /// A wildcard begins with "*".
   std::set<std::string> hosts;
+  /// Of rules that match the beginning or a word of any host.
+  std::set<std::string> fragments;
   std::set<uint32_t> ports;
 
   void add_host(const std::string& text) {
@@ -86,9 +88,11 @@ struct balancer_claims {
     if (!matches)
       return;
     for (const auto& one : *matches)
-      if (one.host_kind == match_kind::suffix
-          || one.host_kind == match_kind::word)
+      if (one.host_kind == match_kind::suffix)
         add_host("*" + one.host);
+      else if (one.host_kind == match_kind::prefix
+               || one.host_kind == match_kind::word)
+        fragments.insert(ascii_lower(one.host));
       else if (one.host_kind != match_kind::any)
         add_host(one.host);
   }
@@ -98,11 +102,26 @@ struct balancer_claims {
       return wide == narrow
              || (wide.starts_with('*') && narrow.ends_with(wide.substr(1)));
     };
+    for (const auto& part : fragments)
+      if (host.find(part) != std::string::npos)
+        return true;
     return std::ranges::any_of(hosts, [&](const std::string& other) {
       return covers(host, other) || covers(other, host);
     });
   }
 };
+
+/// All that decides which requests of its hosts an app gets.
+std::set<std::string> routing_keys_of(const App& app) {
+  std::set<std::string> keys{"prefix " + app.http().prefix()};
+  for (const auto& [key, value] : app.labels())
+    if (key.starts_with("HAPROXY_")
+        && (key.ends_with("_VHOST") || key.ends_with("_PATH")))
+      keys.insert(std::string{key}.append(" ").append(value));
+  keys.insert(app.http().redirect_from().begin(),
+              app.http().redirect_from().end());
+  return keys;
+}
 
 /// Balancers let the apps of one scheduler share a host by path, and prefer a
 /// host to a wildcard. So a project could take requests from any other app.
@@ -122,10 +141,15 @@ status check_claims(const project_scope& project, const service_table& table,
     wanted.add(spec->app());
     // What it has already must not block its next release.
     balancer_claims held;
-    if (const auto* present = table.find(id))
+    const auto* present = table.find(id);
+    if (present != nullptr)
       held.add(*present);
+    // On a shared host, another path would take the other group's requests.
+    auto keeps_routes = present != nullptr
+                        && routing_keys_of(present->last_spec().app())
+                             == routing_keys_of(spec->app());
     for (const auto& host : wanted.hosts)
-      if (!held.hosts.contains(host) && foreign.overlaps(host))
+      if (!keeps_routes && foreign.overlaps(host))
         return refuse_reach(id, "another group's domain " + host);
     for (auto port : wanted.ports)
       if (!held.ports.contains(port) && foreign.ports.contains(port))
@@ -134,13 +158,20 @@ status check_claims(const project_scope& project, const service_table& table,
   return {};
 }
 
-status check_groups(const project_scope& project,
+status check_groups(const project_scope& project, const service_table& table,
                     const service_change& change) {
   for (const auto& [id, dependencies] : change.groups) {
     if (!id.empty() && !project.contains_group(id))
       return outside_of(project);
-    if (auto reach = dependencies ? reach_of_ids(project, *dependencies) : "";
-        !reach.empty())
+    if (!dependencies)
+      continue;
+    // Those on other groups are an administrator's, and stay as they are.
+    std::set<std::string> changed{dependencies->begin(), dependencies->end()};
+    if (auto stored = table.groups.find(id); stored != table.groups.end())
+      for (const auto& other : stored->second.dependencies())
+        if (changed.erase(other) == 0)
+          changed.insert(other);
+    if (auto reach = reach_of_ids(project, changed); !reach.empty())
       return refuse_reach(id, reach);
   }
   return {};
@@ -148,7 +179,7 @@ status check_groups(const project_scope& project,
 
 status check_change(const project_scope& project, const service_table& table,
                     const service_change& change, bool is_valid) {
-  if (auto denied = check_groups(project, change))
+  if (auto denied = check_groups(project, table, change))
     return denied;
   for (const auto& [id, spec] : change.services) {
     // An id that could not be read is empty.

@@ -69,7 +69,8 @@ tool_exit log_in_by_invitation(const access_call& call) {
   relay::choose(*masters);
   // A balancer's certificate comes without the CA that the invitation pins.
   if (relay::is_server(masters->front())) {
-    auto ca = fetch_ca(masters->front(), given->claims.ca_fingerprint());
+    auto ca = fetch_ca(masters->front(), call.tool.timeout,
+                       given->claims.ca_fingerprint());
     auto own
       = ca ? make_credentials(*ca, given->credentials->token) : ca.error();
     if (!own)
