@@ -227,8 +227,13 @@ result<unique_fd> connect_through_server(const std::string& node) {
 
 result<std::vector<node_address>> parse_masters(std::string_view text) {
   text = trim_blanks(text);
-  if (!text.starts_with(secure_scheme))
-    return parse_addresses(text);
+  if (!text.starts_with(secure_scheme)) {
+    auto all = parse_addresses(text);
+    if (all || text.find(',') != std::string_view::npos)
+      return all;
+    return fail(code_of(all.error()),
+                text_of(all.error()) + "; a cluster's name is https://NAME");
+  }
   auto server = parse_url(text);
   if (!server)
     return server.error();

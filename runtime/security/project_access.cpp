@@ -23,9 +23,12 @@ status authorize_in_project(const session::Principal* who, permission what,
 }
 
 status outside_of(const project_scope& project) {
-  return fail(errc::permission_denied,
-              "this token is only for the project " + project.group
-                + (project.tenant.empty() ? "" : " of " + project.tenant));
+  return fail(
+    errc::permission_denied,
+    "this token is only for the project " + project.group
+      + (project.tenant.empty() ? "" : " of " + project.tenant)
+      + ", whose apps are " + project.group + "/NAME and whose secrets are "
+      + project.group.substr(project.group.empty() ? 0 : 1) + "/NAME");
 }
 
 } // namespace agora

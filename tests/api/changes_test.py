@@ -90,6 +90,7 @@ class ChangesTest(ApiTest):
                 ("GET agents?gone=true&gone=false", None, "invalid_argument"),
                 ("GET agents?limit=-1", None, "invalid_argument"),
                 ("GET tasks?limit=many", None, "invalid_argument"),
+                ("GET tasks?after=zzz", None, "invalid_argument"),
                 ("GET status?verbose=true", None, "invalid_argument"),
                 ("GET status", {"verbose": True}, "invalid_argument"),
                 ("POST tokens?dry_run=true", {"level": "ADMIN"},

@@ -118,7 +118,7 @@ class RelayTest(ApiTest):
             "agora", "status", **given,
             AGORA_CA_FILE=self.cluster.ca_file).stderr)
         laptop.port.target = self.standby
-        self.assertIn("log in with an invitation",
+        self.assertIn("log in with an invitation there",
                       laptop.run("agora", "status", **given).stderr)
         self.assertRegex(laptop.run(
             "agora", "status", **{**given, "AGORA_TOKEN": "wrong"},

@@ -39,7 +39,12 @@ def job(user):
             "mem": 32, "image": IMAGE}
 
 
-class ToolUser:
+class User:
+    def domain(self, key):
+        return f"{self.name}.example"
+
+
+class ToolUser(User):
     name = "tool"
 
     def __init__(self, laptop, cluster):
@@ -63,7 +68,9 @@ class ToolUser:
             {**web_app(self.name), "labels": {"release": key}}))
 
     def look(self, key):
-        assert f"started {key}" in self._agora("logs", "/tool/web")
+        # Its status says that the dead machine's lines are missing.
+        assert f"started {key}" in self._laptop.run(
+            "agora", "logs", "/tool/web", env=self._token)[1]
         assert key == self._agora(
             "exec", "/tool/web", "--", "cat", "/tmp/index.html")
         self._agora("cp", "/tool/web:/tmp/index.html", "copied")
@@ -74,7 +81,7 @@ class ToolUser:
         assert key in self._laptop.must("agora", "run", "--", "echo", key)
 
 
-class CurlUser:
+class CurlUser(User):
     name = "curl"
 
     def __init__(self, laptop, cluster):
@@ -140,8 +147,12 @@ class CurlUser:
         assert place()[0] == before[0], "its data are lost"
 
 
-class BrowserUser:
+class BrowserUser(User):
     name = "browser"
+
+    def domain(self, key):
+        """Each of its releases is a new app."""
+        return f"{key}.example"
 
     def __init__(self, laptop, cluster):
         self._do = laptop.cleanup.enter_context(visitor(prefix=laptop.prefix))
@@ -150,14 +161,15 @@ class BrowserUser:
 
     def release(self, key):
         self._do("set_secret", name="browser/key", value=key)
-        self._do("deploy_app", definition={**web_app(self.name),
-                                           "labels": {"release": key}})
+        self._do("deploy_app", definition={
+            **web_app(self.name), "id": f"/browser/{key}",
+            "domains": [self.domain(key)]})
 
     def look(self, key):
-        self._do("read_logs", app="/browser/web", text=f"started {key}")
+        self._do("read_logs", app=f"/browser/{key}", text=f"started {key}")
         self._do("create_job", definition={**job(self.name),
-                                           "id": f"/browser/{key}"})
-        self._do("run_job", job=f"/browser/{key}", text="reported")
+                                           "id": f"/browser/{key}-job"})
+        self._do("run_job", job=f"/browser/{key}-job", text="reported")
         token = self._do("create_token", name=key, level="viewer",
                          project="browser")
         (self._cluster.directory / f"{key}.token").write_text(token)
@@ -174,7 +186,7 @@ def work(laptop, users, key):
     for user in users:
         user.release(key)
         until(f"the app of {user.name} serves its secret",
-              lambda: laptop.page(f"{user.name}.example") == key)
+              lambda: laptop.page(user.domain(key)) == key)
         user.look(key)
 
 
@@ -223,7 +235,8 @@ def first_week(cluster):
     """The tool, curl and Chromium through 443 alone; the leader loses power."""
     kinds = ToolUser, CurlUser, BrowserUser
     laptop = RemoteLaptop(cluster, internet.browser_trust(cluster),
-                          [f"{kind.name}.example" for kind in kinds])
+                          [f"{name}.example" for name
+                           in ("tool", "curl", "monday", "tuesday")])
     for host in cluster.masters:
         laptop.resolve_first(host)
         until("the name has its certificate",
@@ -242,5 +255,5 @@ def first_week(cluster):
     lose(cluster, host, outage(cluster, host, laptop, users), 0, RETRIED_AFTER)
     for user in users:
         until("its page is back",
-              lambda: laptop.page(f"{user.name}.example") == "tuesday")
+              lambda: laptop.page(user.domain("tuesday")) == "tuesday")
     laptop.cleanup.close()

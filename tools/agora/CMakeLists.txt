@@ -10,7 +10,6 @@ agora_library(tools/agora_views
           output/log_views.cpp output/work/service_views.cpp output/sharing_views.cpp
           output/work/history_views.cpp output/security_view.cpp
           output/table.cpp output/views.cpp
-          commands/variable_values.cpp
           output/work/job_views.cpp
           output/work/release_views.cpp
           output/demand_views.cpp output/work/health_views.cpp
@@ -56,6 +55,7 @@ agora_library(tools/agora_client ACTORS
 
 agora_library(tools/agora_commands
   SOURCES client/container_client.cpp client/log_masters.cpp
+          commands/variable_values.cpp
           client/login_file.cpp client/lookup.cpp client/task_lookup.cpp client/observer.cpp
           client/login_refresh.cpp commands/context_commands.cpp commands/tool_guide.cpp
           client/services_client.cpp commands/access/access_commands.cpp

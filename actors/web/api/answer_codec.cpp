@@ -72,6 +72,11 @@ result<std::string> cut_page(Message& all, std::string_view keys,
   if (auto text = field_value(query, "limit");
       !text.empty() && !read_decimal(text, limit))
     return fail(errc::invalid_argument, "\"limit\" is no valid number");
+  // Otherwise it would look like the end of the list.
+  if (auto after = field_value(query, "after");
+      !after.empty() && !decode_hex(after))
+    return fail(errc::invalid_argument,
+                "\"after\" is not the `next` of a page");
   limit = limit == 0 ? page_limit : std::min(limit, page_limit);
   const auto* list = all.GetDescriptor()->field(0);
   while (!list->is_repeated())

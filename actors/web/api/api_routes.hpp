@@ -35,7 +35,7 @@ struct api_route {
   std::string_view page_keys = {};
   /// Without a row, and for a row that checks each of its parts for itself.
   std::optional<permission> needs = {};
-  /// A key of the body without which the request would remove something.
+  /// A key of the body whose default would remove something, or be refused.
   std::string_view required = {};
 
   std::string_view method() const {

@@ -77,7 +77,11 @@ answer dispatch(const leader_routes& leader, exchange& asked) {
   auto found
     = find_http_route(table.entries, asked.request.method, asked.target.path);
   if (found.route == nullptr || found.route->handler->row.empty())
-    return found.refusal(text_response);
+    return found.refusal([](int code, const std::string& text) {
+      return text_response(code, text
+                                   + "; GET /agora/v1 lists the routes, and "
+                                     "apps and jobs are below /services/");
+    });
   const auto& route = *found.route->handler;
   auto for_read = route.row == "read_backup" ? lane::download : lane::bulk;
   return leader.routes.run(route.method() == "GET" ? for_read : lane::quick,

@@ -124,10 +124,11 @@ result<std::string> fetch_ca(const node_address& server,
     got = relay::read_ca(fingerprint.empty());
   }
   if (!got && code_of(got.error()) == errc::unauthenticated)
-    return fail(errc::invalid_config,
-                text_of(got.error())
-                  + "; log in with an invitation, or name the cluster's ca.pem "
-                    "with --ca-file");
+    return fail(
+      errc::invalid_config,
+      text_of(got.error())
+        + "; a login holds only for its own address, so log in with an "
+          "invitation there, or name the cluster's ca.pem with --ca-file");
   if (!got || fingerprint.empty())
     return got;
   // Only the pinned one is trusted, since anybody may have sent the others.

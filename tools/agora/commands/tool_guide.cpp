@@ -257,6 +257,10 @@ void tool_commands::add_guide() {
     settings.masters = named_masters.addresses;
     auto bad = choose_context(line, settings);
     relay::choose(settings.masters);
+    if (const auto& first = settings.masters.front();
+        (first.port == 80 || first.port == 443) && !relay::is_server(first))
+      std::fprintf(stderr, "agora: warning: a cluster's name is https://%s\n",
+                   first.host.c_str());
     for (const auto& part : {settings.tenant, app.services})
       cluster_in_prompts += part.empty() ? "" : ", " + part;
     for (const auto* needs_none :

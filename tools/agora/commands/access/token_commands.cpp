@@ -48,9 +48,16 @@ tool_exit send_revocation(access_call& call, const std::string& id,
 }
 
 tool_exit log_in_by_invitation(const access_call& call) {
-  auto given = read_pinned_token(call.with.name);
+  // The link for a browser ends with one.
+  const auto& word = call.with.name;
+  auto is_link = word.starts_with("https://");
+  auto given
+    = read_pinned_token(is_link ? word.substr(word.rfind('=') + 1) : word);
   if (!given)
-    return report(given.error());
+    return report(
+      fail(code_of(given.error()), text_of(given.error())
+                                     + ". With a token in its place, run "
+                                       "`agora login --master ADDRESS <FILE`"));
   const auto& hosts = given->claims.hosts();
   auto masters = relay::parse_masters(
     given->claims.has_url() ? given->claims.url()
