@@ -208,8 +208,10 @@ planning::cluster_access access_for(master_reader& reader,
     return planning::scheduler_link{scheduler_sender{own, find},
                                     planning_values_limit};
   };
-  auto find_apps = [=]() -> result<session::FrameworkSummary> {
-    auto all = planning::list_frameworks(ask);
+  auto find_apps = [own]() -> result<session::FrameworkSummary> {
+    auto all = planning::list_frameworks([&](session::ToolRequest request) {
+      return ask_for_plan(*own, std::move(request));
+    });
     return all ? choose_scheduler(*all, own->who) : all.error();
   };
   return {ask,

@@ -78,7 +78,7 @@ class WordsTest(ToolTest):
         screen = self.agora("--help").splitlines()
         self.assertLess(len(screen), 24)
         self.assertLessEqual(max(map(len, screen)), 80)
-        self.assertNotIn("Other commands", self.agora("help", "--all"))
+        self.assertNotIn("Other commands", self.agora("help --all"))
         examples = set()
         for command in read_command(BIN, ["agora"]).walk():
             own = re.findall(r"^  agora ([^<\n]*)", command.notes, re.M)

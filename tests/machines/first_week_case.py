@@ -96,13 +96,12 @@ class CurlUser(User):
         key = uuid.uuid4()
 
         def attempt():
-            text, _, status = self._laptop.run(
-                "curl", "-s", "--connect-timeout", "3", "-m9", "-X", method,
-                URL + path, "--oauth2-bearer", self._token,
+            text, _, status = self._laptop.curl(
+                "-X", method, URL + path, "--oauth2-bearer", self._token,
                 "-H", f"Idempotency-Key: {key}", "-w", "\n%{http_code}",
                 *(["--json", "@-"] if body else []),
                 given=body if isinstance(body, str) else json.dumps(body)
-            )[1].rpartition("\n")
+            ).rpartition("\n")
             assert status[0] != "4", f"{line}: {text}"
             return status[0] == "2" and [json.loads(text)]
         return until(f"{line} succeeds", attempt)[0]
@@ -252,6 +251,8 @@ def first_week(cluster):
 
     host = leading_machine(cluster)
     laptop.resolve_first(host)
+    internet.point_domains_at(
+        next(one for one in cluster.masters if one is not host))
     lose(cluster, host, outage(cluster, host, laptop, users), 0, RETRIED_AFTER)
     for user in users:
         until("its page is back",

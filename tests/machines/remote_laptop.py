@@ -46,6 +46,7 @@ class RemoteLaptop:
 
     def resolve_first(self, first):
         """All names lead to all servers, in an order that nothing changes."""
+        self._curls_server = first
         (self.home / "hosts").write_text("127.0.0.1 localhost\n" + "".join(
             f"{translated(host)} {name}\n" for name in self._domains
             for host in sorted(self._cluster.masters,
@@ -74,6 +75,19 @@ class RemoteLaptop:
         assert status == 0, f"{words[:3]} has failed on the laptop: {output}"
         return output
 
+    def curl(self, *words, given=""):
+        """After a failure it takes the next server, as DNS would rotate them.
+
+        Debian 12's curl does not get past a dead address by itself.
+        """
+        server = self._curls_server
+        status, output = self.run(
+            "curl", "-s", "--connect-timeout", "2", "--max-time", "9",
+            "--connect-to", f"::{translated(server)}:", *words, given=given)
+        if status != 0:
+            servers = self._cluster.masters
+            self._curls_server = servers[servers.index(server) - 1]
+        return output
+
     def page(self, host):
-        return self.run("curl", "-sf", "--connect-timeout", "3", "-m9",
-                        f"https://{host}/")[1]
+        return self.curl("--fail", f"https://{host}/")

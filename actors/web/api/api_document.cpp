@@ -125,7 +125,7 @@ private:
   json_value responses(const api_route& route) {
     auto schema = route.answer != nullptr ? message_schema(route.answer())
                                           : of_type("object");
-    if (!route.page_keys.empty()) {
+    if (route.answer != nullptr && !route.page_keys.empty()) {
       auto page = schemas_[name_of_type(route.answer())];
       page.set("properties",
                page.take("properties").set("next", of_type("string")));

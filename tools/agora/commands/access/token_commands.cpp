@@ -47,6 +47,25 @@ tool_exit send_revocation(access_call& call, const std::string& id,
   return call.change(std::move(request), done);
 }
 
+/// Lets this process reach `masters` with the invitation.
+status prepare_way(const std::vector<node_address>& masters,
+                   const pinned_token& invitation,
+                   std::chrono::milliseconds timeout) {
+  relay::choose(masters);
+  result<credentials_ptr> own = invitation.credentials;
+  // A balancer's certificate comes without the CA that the invitation pins.
+  if (relay::is_server(masters.front())) {
+    auto ca
+      = fetch_ca(masters.front(), timeout, invitation.claims.ca_fingerprint());
+    own
+      = ca ? make_credentials(*ca, invitation.credentials->token) : ca.error();
+  }
+  if (!own)
+    return own.error();
+  set_process_credentials(*own);
+  return {};
+}
+
 tool_exit log_in_by_invitation(const access_call& call) {
   // The link for a browser ends with one.
   const auto& word = call.with.name;
@@ -59,9 +78,7 @@ tool_exit log_in_by_invitation(const access_call& call) {
                                      + ". With a token in its place, run "
                                        "`agora login --master ADDRESS <FILE`"));
   const auto& hosts = given->claims.hosts();
-  auto masters = relay::parse_masters(
-    given->claims.has_url() ? given->claims.url()
-                            : join_words({hosts.begin(), hosts.end()}, ","));
+  auto masters = parse_addresses(join_words({hosts.begin(), hosts.end()}, ","));
   if (given->claims.level() != session::Principal::INVITED || !masters)
     return report(fail(errc::invalid_config,
                        "login: this token is for `agorad join`; use the line "
@@ -71,27 +88,26 @@ tool_exit log_in_by_invitation(const access_call& call) {
       fail(errc::invalid_config, "login: --sso takes no invitation"));
   // Through a tunnel, the masters have other addresses than they know.
   auto saved = read_login();
-  if (call.tool.masters != (saved ? saved->masters : tool_settings{}.masters))
-    masters = call.tool.masters;
-  relay::choose(*masters);
-  // A balancer's certificate comes without the CA that the invitation pins.
-  if (relay::is_server(masters->front())) {
-    auto ca = fetch_ca(masters->front(), call.tool.timeout,
-                       given->claims.ca_fingerprint());
-    auto own
-      = ca ? make_credentials(*ca, given->credentials->token) : ca.error();
-    if (!own)
-      return report(explain_refusal(*given, own.error()));
-    given->credentials = *own;
+  auto is_named
+    = call.tool.masters != (saved ? saved->masters : tool_settings{}.masters);
+  auto url = relay::parse_masters(given->claims.url());
+  auto wanted = is_named ? call.tool.masters : url ? *url : *masters;
+  auto bad_way = prepare_way(wanted, *given, call.tool.timeout / 2);
+  // The name may not be in DNS yet.
+  if (!is_named && code_of(bad_way) == errc::unreachable) {
+    std::fprintf(stderr, "agora: %s; trying the masters' own addresses\n",
+                 text_of(bad_way).c_str());
+    bad_way = prepare_way(wanted = *masters, *given, {});
   }
-  set_process_credentials(given->credentials);
+  if (bad_way)
+    return report(explain_refusal(*given, bad_way));
   session::ToolRequest request;
   request.mutable_accept_invitation();
-  auto answer = cluster_client{*masters, call.tool.timeout}.ask(request);
+  auto answer = cluster_client{wanted, call.tool.timeout}.ask(request);
   if (!answer)
     return report(explain_refusal(*given, answer.error()));
   const auto& info = answer->token();
-  if (auto bad = save_new_login({*masters, info.token(), info.keys().ca()}))
+  if (auto bad = save_new_login({wanted, info.token(), info.keys().ca()}))
     return report(bad);
   return call.tool.json() ? print_json(info.principal())
                           : print_text(principal_line(info.principal()));
