@@ -104,6 +104,10 @@ TEST_F(HaproxyTest, TakenPortIsReportedAndBoundOnceItIsFree) {
   auto other = tcp_listen("127.0.0.1", std::stoi(port_of(taken)));
   ASSERT_TRUE(other);
   start_discovery(haproxy_flags());
+  // A verdict waits only for the balancers that the scheduler knows.
+  ASSERT_TRUE(eventually([&] {
+    return !get("/agora/endpoints")["balancers"].items().empty();
+  }));
   ASSERT_FALSE(deploys(web("/late", "late", 1, "X: y", port_of(taken))));
   ASSERT_TRUE(deploys(main_app("v1", 1)));
   ASSERT_FALSE(deploys(web("/twin", "twin", 1, "X: y", port_of(service_port))));

@@ -18,7 +18,7 @@ TEST(command_lines, have_known_variables_only) {
     {"agorad", "master", "--help"},
     {"agorad", "agent", "--help"},
     {"agorad", "local", "--help"},
-    {"agora", "--help"},
+    {"agora", "help", "--all"},
   };
   for (const auto& command : commands) {
     auto help = run_program(command);
