@@ -25,11 +25,12 @@ planning::scheduler_link link_through(services_client api) {
 planning::cluster_access access_of(const tool_settings& tool,
                                    cluster_client& masters,
                                    const std::string& services) {
-  return {calls_of(masters),
-          [tool](const session::FrameworkSummary& framework) {
-            return link_through({tool, framework});
-          },
-          link_through({tool, services})};
+  planning::cluster_access made{{}, {}, link_through({tool, services})};
+  made.ask = calls_of(masters);
+  made.scheduler_of = [tool](const session::FrameworkSummary& framework) {
+    return link_through({tool, framework});
+  };
+  return made;
 }
 
 } // namespace agora
