@@ -96,13 +96,22 @@ def redirect_versions(file: str) -> None:
     run("patchelf", "--add-needed", VERSIONS, file)
 
 
-def main(directory: pathlib.Path, files: list[str]) -> None:
-    needs = {file: names for file in files if (names := newer_names(file))}
-    known = symbols_of(run("cc", "-print-file-name=libc.so.6").strip())
+def known_symbols() -> set[tuple[str, str]]:
+    return symbols_of(run("cc", "-print-file-name=libc.so.6").strip())
+
+
+def jumps_for(names: set[str]) -> dict[str, str]:
+    """Of the names that older_glibc.c lacks; empty if no jump will do."""
+    known = known_symbols()
     written = set(re.findall(r"(?m)^(?:[A-Z_]+\(|\w[\w *]* )(\w+)(?:[(,)]| =)",
                              SOURCE.read_text()))
-    jumps = {name: jump_to_older(name, known) for name in sorted(
-        {"dlinfo", "dlopen"}.union(*needs.values()) - written)}
+    return {name: jump_to_older(name, known)
+            for name in sorted(names - written)}
+
+
+def main(directory: pathlib.Path, files: list[str]) -> None:
+    needs = {file: names for file in files if (names := newer_names(file))}
+    jumps = jumps_for({"dlinfo", "dlopen"}.union(*needs.values()))
     if missing := [name for name, code in jumps.items() if not code]:
         print(f"{SOURCE.name} lacks", *missing, file=sys.stderr)
         return
@@ -112,7 +121,8 @@ def main(directory: pathlib.Path, files: list[str]) -> None:
             *jumps.values(), *map(texts_of, (
                 "sigabbrev_np", "sigdescr_np", "strerrordesc_np")), ""]))
         (work / "versions").write_text("".join(
-            f"{version} {{}};\n" for version in sorted({v for _, v in known})))
+            f"{version} {{}};\n"
+            for version in sorted({v for _, v in known_symbols()})))
         link(directory / FALLBACK, f"-I{work}", SOURCE)
         link(directory / VERSIONS, f"-Wl,--version-script={work}/versions",
              *(f"-l:{part}" for part in PARTS), directory / FALLBACK)
