@@ -69,11 +69,17 @@ void note_rejection(service_entry& service, const Spec& next, bool rejects) {
                 configs.end());
 }
 
-/// Empty if the path has no rule.
-std::string rule_text(const App& app, const std::string& path) {
-  auto found = app.http().paths().find(path);
-  return found != app.http().paths().end() ? found->second.SerializeAsString()
-                                           : "";
+/// Takes over the keys that an edit has made of `before`. A key that only the
+/// old version has is not the one that was edited, and stays.
+void merge_edit(const Http::Access& before, const Http::Access& edited,
+                Http::Access& kept) {
+  if (kept.allow().empty() || std::ranges::equal(kept.allow(), before.allow()))
+    *kept.mutable_allow() = edited.allow();
+  if (kept.has_users() && kept.users().secret() != before.users().secret())
+    return;
+  kept.clear_users();
+  if (edited.has_users())
+    *kept.mutable_users() = edited.users();
 }
 
 /// A rollback, which may be automatic, must not open what was closed meanwhile.
@@ -82,19 +88,19 @@ void keep_new_access_rules(const App& present, const App& next, App& original) {
   if (ports.empty())
     return;
   auto needs_tls = !present.http().https_only();
+  auto prefix = bare_path(original.http().prefix());
+  const auto& known = present.http().paths();
   for (const auto& [path, rule] : next.http().paths()) {
-    if (rule_text(present, path) == rule_text(next, path)
-        || check_http_access(path, rule, bare_path(original.http().prefix())))
+    auto found = known.find(path);
+    auto before = found != known.end() ? found->second : Http::Access{};
+    // A rule must lie within its app's prefix, so one above it moves there.
+    auto is_above = path != "/" && prefix.starts_with(bare_path(path) + "/");
+    const auto& place = is_above ? prefix : path;
+    if (before.SerializeAsString() == rule.SerializeAsString()
+        || check_http_access(place, rule, prefix))
       continue;
-    // A rule that only the old version has is not the one that was edited.
-    auto is_shared = rule_text(original, path) == rule_text(present, path);
-    auto& kept = (*original.mutable_http()->mutable_paths())[path];
-    if (is_shared)
-      kept = rule;
-    if (kept.allow().empty())
-      *kept.mutable_allow() = rule.allow();
-    if (!kept.has_users() && rule.has_users())
-      *kept.mutable_users() = rule.users();
+    merge_edit(before, rule,
+               (*original.mutable_http()->mutable_paths())[place]);
     needs_tls = needs_tls || rule.has_users();
   }
   if (needs_tls && next.http().https_only()

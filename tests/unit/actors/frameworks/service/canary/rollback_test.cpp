@@ -142,6 +142,36 @@ TEST_F(RollbackTest, AnEditOfACanarysRuleSparesTheOldVersionsOwn) {
   EXPECT_TRUE(rules.contains("/api/b"));
 }
 
+TEST_F(RollbackTest, AnAddressThatIsRemovedDuringACanaryStaysOut) {
+  auto allowing = [](const std::string& keys) {
+    return "'http':{'paths':{'/admin':{'allow':['192.0.2.1'" + keys + "}}}";
+  };
+  put("/web",
+      "'domains':['web.example'],'canary':{}," + allowing(",'192.0.2.2']"));
+  converge();
+  release("{'percent':10}",
+          "," + allowing(",'192.0.2.2'],'users':{'secret':'old'}"));
+  undo(put("/web", allowing("],'users':{'secret':'new'}")));
+  EXPECT_EQ(settled(), "4 v1");
+  const auto& rule = web().target()->app().http().paths().at("/admin");
+  EXPECT_THAT(rule.allow(), testing::ElementsAre("192.0.2.1"));
+  EXPECT_EQ(rule.users().secret(), "new");
+}
+
+TEST_F(RollbackTest, ARuleAboveTheOldVersionsPrefixClosesAllOfIt) {
+  put("/web", "'domains':['web.example'],'canary':{},"
+              "'http':{'prefix':'/api/v1'}");
+  converge();
+  release("{'percent':10}", ",'http':{'prefix':'/api'}");
+  undo(put("/web", "'http':{'prefix':'/api','paths':{"
+                   "'/api':{'allow':['192.0.2.1']},"
+                   "'/api/v':{'allow':['192.0.2.2']}}}"));
+  EXPECT_EQ(settled(), "4 v1");
+  const auto& rules = web().target()->app().http().paths();
+  ASSERT_EQ(rules.size(), 1);
+  EXPECT_THAT(rules.at("/api/v1").allow(), testing::ElementsAre("192.0.2.1"));
+}
+
 TEST_F(RollbackTest, AScaleOutlastsTheUpgradeThatInterruptsIt) {
   put("/web", "'instances':6");
   undo(upgrade_in_vain());
