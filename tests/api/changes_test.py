@@ -229,9 +229,9 @@ class ChangesTest(ApiTest):
         cron = ",".join(map(str, range(60))) + " 3 29 2 *"
         send("PUT /agora/jobs",
              {"id": long, "cmd": "true", "schedule": {"cron": cron}}, None)
-        first, again = (send(f"PATCH /agora/jobs{long}", {"suspended": False},
+        whole, again = (send(f"PATCH /agora/jobs{long}", {"suspended": False},
                              "s")[1] for _ in range(2))
-        self.assertLess(len(again), len(first))
+        self.assertLess(len(again), len(whole))
         self.assertEqual((again["id"], again["suspended"]), (long, False))
         self.assertEqual(send(restart, {"other": 1}, "k")[0], 409)
         self.assertEqual(send(

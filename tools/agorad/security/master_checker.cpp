@@ -35,12 +35,14 @@ credential_checker master_checker(std::shared_ptr<cluster_authority> authority,
     ask_leader(shown, request,
                [authority, room, shown, done](const token_verdict& told) {
                  room->release();
+                 // It may have applied the token meanwhile, but not its end.
+                 if (!told && is_access_refusal(told.error()))
+                   return done(told);
                  // If it has caught up meanwhile, it has claims that the leader
                  // withholds.
                  auto again = authority->identify(
                    shown, std::chrono::system_clock::now());
-                 auto is_told = told || is_access_refusal(told.error());
-                 done(is_told && may_be_newer(again) ? told : again);
+                 done(told && may_be_newer(again) ? told : again);
                });
   };
   return {std::move(check), true};
