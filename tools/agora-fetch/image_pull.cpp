@@ -140,10 +140,13 @@ private:
 
   /// The cached image that will do if the registry fails; empty for none.
   std::string stand_in() const {
-    for (const auto& name : {name_, plan_.reference})
-      if (plan_.resolves_tag && !plan_.always_pulls
-          && !cache_.usable_digest_of(name).empty())
-        return name;
+    if (!plan_.resolves_tag || plan_.always_pulls)
+      return {};
+    // The partition's own images are newer than those from before it.
+    for (auto find : {&image_cache::digest_of, &image_cache::usable_digest_of})
+      for (const auto& name : {name_, plan_.reference})
+        if (!(cache_.*find)(name).empty())
+          return name;
     return {};
   }
 
