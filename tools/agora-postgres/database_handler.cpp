@@ -290,7 +290,9 @@ std::string database_handler::problem() const {
   if (db.awaits_election)
     return "the cluster was restored, so it elects a primary only once all "
            "members run; if one is lost, lower its --instances, and if all "
-           "are, use `agora-postgres restore --lost`";
+           "are, use `agora-postgres restore --lost`. If all run, a former "
+           "primary may be ahead on an older timeline: drain its machine, and "
+           "lower --instances";
   if (!primary() || now_of(cluster_) >= seen_at_ + sight_lifetime)
     return "it has no primary that answers";
   if (db.is_strict && streaming_count() == 0)

@@ -290,6 +290,33 @@ TEST_F(PostgresTest, ADeletedDatabaseKeepsItsIdUnlessItIsReplaced) {
   EXPECT_EQ(store("GET", key("leader")).status, 403);
 }
 
+TEST(StoredPostgres, AfterARestoreAPrimaryOnAnOlderTimelineGetsNoLock) {
+  auto stored = *parse_json(*read_text_file(
+    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));
+  durable::durable_machine machine{postgres::operator_framework(), "*", 1};
+  for (const auto& [key, value] : stored["state"].members()) {
+    auto text = value.text();
+    if (key.starts_with("data/databases/"))
+      text.insert(1, R"("awaitsElection": true,)");
+    ASSERT_TRUE(key.ends_with("/leader") || !machine.load(key, text)) << key;
+  }
+  auto routes = machine.user().routes();
+  auto route = std::ranges::find_if(routes, [](const auto& one) {
+    return one.method == "PUT" && one.path == "/v1/+";
+  });
+  auto put = [&](const std::string& key, const std::string& body) {
+    return machine
+      .serve(*route,
+             {.captures = {"kv/service/shop_db-1799089011905/" + key},
+              .body = body,
+              .headers = {{"x-consul-token", stored["credential"].text()}}})
+      .body;
+  };
+  put("members/member0", R"({"state": "running", "timeline": 3})");
+  EXPECT_EQ(put("leader", "member2"), "false");
+  EXPECT_EQ(put("leader", "member0"), "true");
+}
+
 TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {
   auto stored = *parse_json(*read_text_file(
     AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));
