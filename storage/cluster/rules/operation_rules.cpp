@@ -126,8 +126,10 @@ status agent_conversion::check_unused(const resources& consumed) const {
     if (auto users
         = users_of(agent_, *resources::of("disk", tag.volume()->size, tag));
         !users.empty())
-      return fail(errc::conflict, "volume " + tag.volume()->id
-                                    + " is mounted by " + users.front());
+      return fail(errc::conflict,
+                  "volume " + tag.volume()->id + " is mounted by "
+                    + users.front()
+                    + "; to shrink or destroy it, stop that first");
   if (auto unused = total_.minus_saturated(held_); !unused.contains(consumed))
     return fail(errc::conflict,
                 "tasks on agent " + agent_.id.text() + " use it: "

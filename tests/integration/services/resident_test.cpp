@@ -131,6 +131,7 @@ TEST_F(ResidentTest, DataSurvivesUpgradeScalingAndAResizedVolume) {
   auto resized
     = agora({"volume", "resize", id_of_agent(home), volume, "--size", "50"});
   EXPECT_EQ(resized.code, 0) << resized.err;
+  EXPECT_THAT(resized.out, HasSubstr(" to 50 MiB"));
   ASSERT_EQ(agora({"app", "scale", "/db", "1", "--wait"}).code, 0);
   EXPECT_EQ(ask({"get", "key"}), "kept\n");
 }

@@ -363,7 +363,7 @@ tool_exit resize_volume(const tool_settings& tool,
   if (!size)
     return report(size.error());
   return resource_request{tool, what}.run(
-    "resized volume " + what.volume,
+    "resized volume " + what.volume + " to " + to_string(*size) + " MiB",
     [&](resource_request& change) -> result<wire_operation> {
       auto volume = change.find_volume();
       if (!volume)

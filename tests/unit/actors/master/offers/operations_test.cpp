@@ -168,8 +168,9 @@ TEST_F(OperationsTest, WhatIsInUseCannotBeUnreservedOrDestroyed) {
   create(volume("v"));
   accept(db, {launching("t", agent, reserved("db", "disk:15"), volume("v"))});
   auto before = total(agent);
-  EXPECT_EQ(change(agent, operation::DESTROY, volume("v")),
-            "volume v is mounted by t");
+  EXPECT_EQ(
+    change(agent, operation::DESTROY, volume("v")),
+    "volume v is mounted by t; to shrink or destroy it, stop that first");
   EXPECT_THAT(
     change(agent, operation::UNRESERVE, reserved("db", "disk:6")),
     testing::HasSubstr("use it: disk(db dynamic): 6 needed, 5 available"));
@@ -190,8 +191,8 @@ TEST_F(OperationsTest, ASharedVolumeServesSeveralTasksUntilTheLastHasEnded) {
   accept(db, {launching("t2", agent, amount_of("cpus:1"), shared)});
   EXPECT_EQ(orders(agent), (words{"run t1", "run t2"}));
   report(agent, db, "t1", v1::TASK_FINISHED, "u1");
-  EXPECT_EQ(change(agent, operation::DESTROY, shared),
-            "volume v is mounted by t2");
+  EXPECT_THAT(change(agent, operation::DESTROY, shared),
+              testing::StartsWith("volume v is mounted by t2;"));
   report(agent, db, "t2", v1::TASK_FINISHED, "u2");
   EXPECT_EQ(change(agent, operation::DESTROY, shared), "");
 }
