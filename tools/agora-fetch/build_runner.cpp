@@ -163,12 +163,12 @@ private:
   status run_tool(std::vector<std::string> words,
                   const std::string& output = {}) const {
     // This user namespace is all that they need, and they may make no other.
-    std::vector<std::string> variables{"_CONTAINERS_USERNS_CONFIGURED=done",
-                                       "BUILDAH_ISOLATION=chroot",
-                                       "HOME=/root",
-                                       "XDG_RUNTIME_DIR=/run",
-                                       "PATH=" + std::string{host_path},
-                                       "TMPDIR=" + (cache_ / "tmp").string()};
+    std::vector<std::string> variables{
+      "_CONTAINERS_USERNS_CONFIGURED=done", "BUILDAH_ISOLATION=chroot",
+      // Debian 13's would try pivot_root, and
+      // fail halfway at the read-only root.
+      "BUILDAH_NOPIVOT=true", "HOME=/root", "XDG_RUNTIME_DIR=/run",
+      "PATH=" + std::string{host_path}, "TMPDIR=" + (cache_ / "tmp").string()};
     for (const auto* name : {"http_proxy", "https_proxy", "no_proxy",
                              "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"})
       if (auto value = own_variable(name); !value.empty())
