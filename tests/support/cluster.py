@@ -352,16 +352,24 @@ class Cluster:
 
     def leader(self):
         """The name of the master that leads; waits for one."""
+        answers = {}
+
         def leads(name):
             process = self._processes.get(name)
             assert not process or process.poll() is None, f"{name} has ended"
             try:
                 response = request(self.http[name], "/metrics/snapshot")
-            except TRANSIENT_ERRORS:
+            except TRANSIENT_ERRORS as error:
+                answers[name] = error
                 return False
+            answers[name] = response.status, response.data[:200]
             return (response.status == 200
                     and json.loads(response.data).get("master/elected"))
-        return eventually(lambda: next(filter(leads, self.masters), None))
+        try:
+            return eventually(lambda: next(filter(leads, self.masters), None))
+        except AssertionError as error:
+            error.add_note(f"the masters' last answers: {answers}")
+            raise
 
     def get(self, path, node=None):
         """The JSON at `path`, of the leader unless a node is named."""
