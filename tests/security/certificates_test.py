@@ -42,7 +42,12 @@ def make_certificate(directory, subject, ca=None):
             "subjectAltName=IP:127.0.0.1,DNS:localhost",
         ]
         if ca
-        else ["-addext", "keyUsage=critical,keyCertSign,digitalSignature"]
+        else [
+            "-addext",
+            "basicConstraints=critical,CA:TRUE",
+            "-addext",
+            "keyUsage=critical,keyCertSign,digitalSignature",
+        ]
     )
     openssl(
         "req",
