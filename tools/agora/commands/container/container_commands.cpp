@@ -231,24 +231,32 @@ result<session::TaskSummary> find_awake_task(const tool_settings& settings,
 result<std::string> running_container(const tool_settings& settings,
                                       const session::TaskSummary& task) {
   auto name = "task " + task.task_id().value();
-  if (task.state() != v1::TASK_RUNNING && task.state() != v1::TASK_KILLING)
-    return fail(errc::conflict, name + " does not run: it is "
-                                  + v1::TaskState_Name(task.state()));
+  auto refusal = fail(errc::conflict, name + " does not run: it is "
+                                        + v1::TaskState_Name(task.state()));
+  // The master's log may lag behind a task's output, and behind `--wait`.
+  auto is_starting
+    = task.state() == v1::TASK_STAGING || task.state() == v1::TASK_STARTING;
+  if (!is_starting && task.state() != v1::TASK_RUNNING
+      && task.state() != v1::TASK_KILLING)
+    return refusal;
   auto answer
     = cluster_client::ask_each(
         {{task.agent_hostname(), static_cast<uint16_t>(task.agent_port())}},
         container_listing(false), settings.timeout)
         .at(0);
   if (!answer)
-    return answer.error();
+    return is_starting ? refusal : answer.error();
   for (const auto& one : answer->containers().containers())
     if (!one.has_parent() && one.state() == "running"
         && one.framework_id() == task.framework_id().value()
         && (one.has_task_id()
               ? one.task_id() == task.task_id().value()
-              : one.executor_id() == task.executor_id().value()))
+              : !is_starting
+                  && one.executor_id() == task.executor_id().value()))
       return one.id();
-  return fail(errc::not_found, name + " has no running container");
+  return is_starting
+           ? refusal
+           : fail(errc::not_found, name + " has no running container");
 }
 
 void add_container_commands(command& line, const tool_settings& settings,
