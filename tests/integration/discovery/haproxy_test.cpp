@@ -82,6 +82,10 @@ TEST_F(HaproxyTest, TerminatesTlsAndLeavesOutBadAndMissingCertificates) {
   touch("certificates/README");
   start_discovery({"--haproxy", "--http-listen", http.text(), "--https-listen",
                    https.text(), "--certificates", file("certificates")});
+  // A verdict waits only for the balancers that the scheduler knows.
+  ASSERT_TRUE(eventually([&] {
+    return !get("/agora/endpoints")["balancers"].items().empty();
+  }));
   ASSERT_FALSE(
     deploys(web("/own", "own", 1, "HAPROXY_0_SSL_CERT: /etc/ssl/own.pem",
                 port_of(service_port))));
