@@ -19,18 +19,18 @@ http_response with_job(job_call& call) {
 }
 
 std::vector<std::string> query_names_of(const job_route& route) {
-  const std::string_view action = route.action;
-  if (action == "list_jobs" || action == "get_job_site")
+  const std::string_view name = route.action;
+  if (name == "list_jobs" || name == "get_job_site")
     return {"prefix", "failing", "unhealthy", "limit", "after"};
-  if (action == "list_runs")
+  if (name == "list_runs")
     return {"job", "workflow", "active", "limit", "after", "prefix"};
-  if (action == "list_backfills")
+  if (name == "list_backfills")
     return {"job"};
-  if (action == "get_job_grid")
+  if (name == "get_job_grid")
     return {"limit"};
-  if (action == "get_job")
+  if (name == "get_job")
     return {"times", "short"};
-  if (action == "apply_job_site")
+  if (name == "apply_job_site")
     return {"dryRun", "force", "stopped"};
   if (route.needs == permission::operate)
     return {"dryRun", "force"};
