@@ -165,8 +165,7 @@ private:
     // This user namespace is all that they need, and they may make no other.
     std::vector<std::string> variables{
       "_CONTAINERS_USERNS_CONFIGURED=done", "BUILDAH_ISOLATION=chroot",
-      // Debian 13's would try pivot_root, and
-      // fail halfway at the read-only root.
+      // Debian 13's buildah would try pivot_root, which fails halfway here.
       "BUILDAH_NOPIVOT=true", "HOME=/root", "XDG_RUNTIME_DIR=/run",
       "PATH=" + std::string{host_path}, "TMPDIR=" + (cache_ / "tmp").string()};
     for (const auto* name : {"http_proxy", "https_proxy", "no_proxy",

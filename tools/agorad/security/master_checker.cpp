@@ -35,7 +35,7 @@ credential_checker master_checker(std::shared_ptr<cluster_authority> authority,
     ask_leader(shown, request,
                [authority, room, shown, done](const token_verdict& told) {
                  room->release();
-                 // It may have applied the token meanwhile, but not its end.
+                 // This master may know the token, but not its revocation.
                  if (!told && is_access_refusal(told.error()))
                    return done(told);
                  // If it has caught up meanwhile, it has claims that the leader
