@@ -9,6 +9,9 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
+#include <bitset>
+#include <climits>
 
 namespace agora {
 
@@ -22,6 +25,22 @@ bool is_network(const std::string& value) {
          && (slash == std::string::npos
              || (read_decimal(value.substr(slash + 1), prefix)
                  && prefix <= bits));
+}
+
+/// The family of a valid network, and then a digit for each bit of its prefix.
+std::string prefix_bits(const std::string& network) {
+  auto slash = network.find('/');
+  auto address = network.substr(0, slash);
+  auto length = address_bits(address);
+  auto is_ipv4 = length == 32;
+  std::array<uint8_t, sizeof(in6_addr)> bytes{};
+  ::inet_pton(is_ipv4 ? AF_INET : AF_INET6, address.c_str(), bytes.data());
+  if (slash != std::string::npos)
+    read_decimal(network.substr(slash + 1), length);
+  std::string bits = is_ipv4 ? "4" : "6";
+  for (auto byte : bytes)
+    bits += std::bitset<CHAR_BIT>{byte}.to_string();
+  return bits.substr(0, 1 + length);
 }
 
 /// HAProxy computes the hash for each request, so an expensive one would stall
@@ -54,10 +73,12 @@ uint32_t address_bits(const std::string& value) {
 }
 
 bool is_network_list(const std::vector<std::string>& networks) {
-  // HAProxy takes 64 words a line.
-  constexpr size_t networks_limit = 50;
-  return !networks.empty() && networks.size() <= networks_limit
+  return !networks.empty() && networks.size() <= allow_items_limit
          && std::ranges::all_of(networks, is_network);
+}
+
+bool network_contains(const std::string& outer, const std::string& inner) {
+  return prefix_bits(inner).starts_with(prefix_bits(outer));
 }
 
 result<user_list> parse_user_list(std::string_view bytes) {

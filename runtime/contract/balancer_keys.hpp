@@ -31,8 +31,14 @@ inline constexpr const char* users = "http.paths.*.users";
 /// The number of bits of an IP address; 0 for other text.
 uint32_t address_bits(const std::string& value);
 
+/// HAProxy takes 64 words a line.
+constexpr size_t allow_items_limit = 50;
+
 /// Whether these are 1 to 50 IP addresses or networks in CIDR notation.
 bool is_network_list(const std::vector<std::string>& networks);
+
+/// Whether each address of `inner` is one of `outer`. Both are such items.
+bool network_contains(const std::string& outer, const std::string& inner);
 
 /// The hash of each user's password. Both are safe within single quotes.
 using user_list = std::map<std::string, std::string>;

@@ -46,7 +46,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           state/service_goal.cpp deployment/size_guard.cpp
           recovery/adoption_handler.cpp recovery/orphan_finder.cpp
           recovery/inferred_instance.cpp state/missing_agents.cpp
-          state/orphans.cpp state/succession.cpp
+          state/orphans.cpp state/succession.cpp state/access_edits.cpp
           service_commands.cpp service_machine.cpp state/service_context.cpp
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp

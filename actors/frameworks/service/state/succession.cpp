@@ -2,9 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/state/succession.hpp"
 
-#include "actors/frameworks/service/model/http_key.hpp"
 #include "actors/frameworks/service/model/port_promises.hpp"
-#include "actors/frameworks/service/model/routing_view.hpp"
+#include "actors/frameworks/service/state/access_edits.hpp"
 
 #include <algorithm>
 
@@ -67,45 +66,6 @@ void note_rejection(service_entry& service, const Spec& next, bool rejects) {
                                              == nullptr;
                                }),
                 configs.end());
-}
-
-/// Takes over the keys that an edit has made of `before`. A key that only the
-/// old version has is not the one that was edited, and stays.
-void merge_edit(const Http::Access& before, const Http::Access& edited,
-                Http::Access& kept) {
-  if (kept.allow().empty() || std::ranges::equal(kept.allow(), before.allow()))
-    *kept.mutable_allow() = edited.allow();
-  if (kept.has_users() && kept.users().secret() != before.users().secret())
-    return;
-  kept.clear_users();
-  if (edited.has_users())
-    *kept.mutable_users() = edited.users();
-}
-
-/// A rollback, which may be automatic, must not open what was closed meanwhile.
-void keep_new_access_rules(const App& present, const App& next, App& original) {
-  auto ports = http_key_ports(original, false);
-  if (ports.empty())
-    return;
-  auto needs_tls = !present.http().https_only();
-  auto prefix = bare_path(original.http().prefix());
-  const auto& known = present.http().paths();
-  for (const auto& [path, rule] : next.http().paths()) {
-    auto found = known.find(path);
-    auto before = found != known.end() ? found->second : Http::Access{};
-    // A rule must lie within its app's prefix, so one above it moves there.
-    auto is_above = path != "/" && prefix.starts_with(bare_path(path) + "/");
-    const auto& place = is_above ? prefix : path;
-    if (before.SerializeAsString() == rule.SerializeAsString()
-        || check_http_access(place, rule, prefix))
-      continue;
-    merge_edit(before, rule,
-               (*original.mutable_http()->mutable_paths())[place]);
-    needs_tls = needs_tls || rule.has_users();
-  }
-  if (needs_tls && next.http().https_only()
-      && has_domain(original, *ports.begin(), false))
-    original.mutable_http()->set_https_only(true);
 }
 
 } // namespace

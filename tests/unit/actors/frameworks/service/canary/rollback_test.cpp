@@ -172,6 +172,84 @@ TEST_F(RollbackTest, ARuleAboveTheOldVersionsPrefixClosesAllOfIt) {
   EXPECT_THAT(rules.at("/api/v1").allow(), testing::ElementsAre("192.0.2.1"));
 }
 
+/// Each member is the `paths` of a version, whose prefix is /api; that of the
+/// old one is /api/v1.
+struct rule_edit {
+  std::string name, old, canary, edited, after_rollback;
+
+  friend std::ostream& operator<<(std::ostream& out, const rule_edit& edit) {
+    return out << edit.name;
+  }
+};
+
+class RuleEditTest : public RollbackTest,
+                     public testing::WithParamInterface<rule_edit> {};
+
+TEST_P(RuleEditTest, ItsRollbackAdmitsNobodyWhoWasShutOut) {
+  auto http = [](const std::string& prefix, const std::string& paths) {
+    return "'http':{'prefix':'" + prefix + "','paths':{" + paths + "}}";
+  };
+  const auto& edit = GetParam();
+  put("/web",
+      "'domains':['web.example'],'canary':{}," + http("/api/v1", edit.old));
+  converge();
+  release("{'percent':10}", "," + http("/api", edit.canary));
+  undo(put("/web", http("/api", edit.edited)));
+  EXPECT_EQ(settled(), "4 v1");
+  const auto& rules = web().target()->app().http().paths();
+  ASSERT_EQ(rules.size(), 1);
+  const auto& rule = rules.at("/api/v1");
+  std::string admitted;
+  for (const auto& network : rule.allow())
+    admitted += network + " ";
+  EXPECT_EQ(admitted + rule.users().secret(), edit.after_rollback);
+}
+
+std::string rule(const std::string& path, const std::string& allow,
+                 const std::string& users = "") {
+  auto keys = allow.empty() ? "" : "'allow':[" + allow + "]";
+  if (!users.empty())
+    keys += (keys.empty() ? "" : ",") + ("'users':{'secret':'" + users + "'}");
+  return "'" + path + "':{" + keys + "}";
+}
+
+std::vector<rule_edit> rule_edits() {
+  const std::string v1 = "/api/v1";
+  const std::string a = "'192.0.2.1'";
+  const std::string b = "'192.0.2.2'";
+  const std::string c = "'2001:db8::/32'";
+  return {
+    {"SharedRuleIsReplaced", rule(v1, a, "s"), rule(v1, a, "s"), rule(v1, b),
+     "192.0.2.2 "},
+    {"RuleAboveIsOpened", rule(v1, a), rule("/api", a) + "," + rule(v1, a),
+     rule("/api", "'0.0.0.0/0'") + "," + rule(v1, a), "192.0.2.1 "},
+    {"AllowIsDropped", rule(v1, a, "old"), rule(v1, a, "new"),
+     rule(v1, "", "new"), "192.0.2.1 old"},
+    {"UsersAreDropped", rule(v1, a, "s"), rule(v1, b, "s"), rule(v1, b),
+     "192.0.2.1 s"},
+    {"UsersAreReplaced", rule(v1, a, "s"), rule(v1, b, "s"), rule(v1, b, "t"),
+     "192.0.2.1 t"},
+    {"UsersAreAddedAbove", rule(v1, a, "s"), rule(v1, a, "s"),
+     rule(v1, a, "s") + "," + rule("/api", "", "t"), "192.0.2.1 s"},
+    {"AddressIsRemoved", rule(v1, a + "," + b), rule(v1, a + "," + b + "," + c),
+     rule(v1, a + "," + c), "192.0.2.1 "},
+    {"OnlyAddressIsRemoved", rule(v1, b), rule(v1, b + "," + c), rule(v1, c),
+     "0.0.0.0/32 "},
+    {"AddressIsAdded", rule(v1, a), rule(v1, b), rule(v1, b + "," + c),
+     "192.0.2.1 "},
+    {"NarrowerRangeIsAddedAbove", rule(v1, "'10.0.0.0/8'," + c), "",
+     rule("/api", "'10.1.0.0/16','2001:db8:1::/48'," + a),
+     "10.1.0.0/16 2001:db8:1::/48 "},
+    {"TwoRulesAreAddedAbove", "", "",
+     rule("/api", a + "," + b) + "," + rule("/api/", b + "," + c),
+     "192.0.2.2 "},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(Rollback, RuleEditTest,
+                         testing::ValuesIn(rule_edits()),
+                         testing::PrintToStringParamName());
+
 TEST_F(RollbackTest, AScaleOutlastsTheUpgradeThatInterruptsIt) {
   put("/web", "'instances':6");
   undo(upgrade_in_vain());
