@@ -97,7 +97,8 @@ result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
     = "a duration such as 500ms, 75s, 10m or 1h30m";
   if (text == "0")
     return std::chrono::nanoseconds{0};
-  double sum = 0;
+  // A double would lose the smallest units of a long duration.
+  int64_t sum = 0;
   auto rest = text;
   do {
     auto number = take_number(rest);
@@ -106,11 +107,12 @@ result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
     auto factor = take_unit(rest, duration_units);
     if (!factor)
       return bad(text, expected);
-    sum += *number * static_cast<double>(*factor);
+    auto part = *number * static_cast<double>(*factor);
+    if (!(static_cast<double>(sum) + part <= longest_ns))
+      return bad(text, "at most 100 years");
+    sum += std::llround(part);
   } while (!rest.empty());
-  if (!(sum <= longest_ns))
-    return bad(text, "at most 100 years");
-  return std::chrono::nanoseconds{std::llround(sum)};
+  return std::chrono::nanoseconds{sum};
 }
 
 std::string render_duration(std::chrono::nanoseconds value) {
