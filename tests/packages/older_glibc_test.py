@@ -17,8 +17,9 @@ class OlderGlibcTest(unittest.TestCase):
         programs = pathlib.Path(os.environ["AGORA_BIN_DIR"])
         names = set().union(*(
             lower_glibc.newer_names(programs / name)
-            for name in ("agora", "agorad", "agora-fetch", "agora-postgres",
-                         "../lib/libmesos.so")))
+            for name in ("agora", "agorad", "agora-fetch", "agora-load",
+                         "agora-postgres", "agora-word-count",
+                         "agora-word-count-executor", "../lib/libmesos.so")))
         self.assertIn("fstat", names)
         jumps = lower_glibc.jumps_for(names)
         self.assertEqual([name for name in jumps if not jumps[name]], [],
