@@ -7,7 +7,7 @@ agora_library(tools/agorad_supervisor
           restart_policy.cpp security/key_files.cpp check/check_report.cpp
           local_overrides.cpp local_ports.cpp supervisor.cpp work_directory.cpp
           services/acme_steps.cpp services/cluster_hosts.cpp
-          setup/address_change.cpp
+          setup/address_change.cpp security/master_checker.cpp
           setup/machine_plan.cpp setup/settings_file.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process
@@ -19,7 +19,6 @@ agora_program(agorad ACTORS
           agent/isolation_flags.cpp main.cpp master_node.cpp restore.cpp
           security/join_token.cpp master/history_flags.cpp
           security/credential_recorder.cpp security/master_keys.cpp
-          security/master_checker.cpp
           security/secure_start.cpp security/security_flags.cpp
           services/services_node.cpp discovery/supervised_proxy.cpp
           check/machine_check.cpp services/host_directory.cpp

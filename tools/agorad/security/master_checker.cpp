@@ -2,8 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/security/master_checker.hpp"
 
-#include "actors/security/node_security.hpp"
-
 #include <semaphore>
 
 namespace agora {
@@ -18,30 +16,29 @@ bool may_be_newer(const token_verdict& own) {
 
 } // namespace
 
-credential_checker master_checker(std::shared_ptr<cluster_authority> authority,
-                                  const std::shared_ptr<master_link>& masters) {
+credential_checker master_checker(identify_function identify,
+                                  credential_checker leader) {
   // Anyone can make up a token that looks new, so few may reach the leader.
   auto room
     = std::make_shared<std::counting_semaphore<>>(access_guard::checks_limit);
-  auto check = [authority = std::move(authority), room,
-                ask_leader = remote_checker(masters).check](
+  auto check = [identify = std::move(identify), room,
+                ask_leader = std::move(leader.check)](
                  const peer_credential& shown, const session::CheckToken&,
                  const credential_checker::callback& done) {
-    auto own = authority->identify(shown, std::chrono::system_clock::now());
+    auto own = identify(shown);
     if (!may_be_newer(own) || shown.node || !room->try_acquire())
       return done(std::move(own));
     session::CheckToken request;
     request.set_knows_projects(true);
     ask_leader(shown, request,
-               [authority, room, shown, done](const token_verdict& told) {
+               [identify, room, shown, done](const token_verdict& told) {
                  room->release();
                  // This master may know the token, but not its revocation.
                  if (!told && is_access_refusal(told.error()))
                    return done(told);
                  // If it has caught up meanwhile, it has claims that the leader
                  // withholds.
-                 auto again = authority->identify(
-                   shown, std::chrono::system_clock::now());
+                 auto again = identify(shown);
                  done(told && may_be_newer(again) ? told : again);
                });
   };

@@ -213,8 +213,12 @@ result<security_ptr> secure_master(const cluster_node_settings& settings,
   if (*is_new)
     print_join_commands(*authority, work_dir, masters);
   auto link = link_as_node(flags, keeper, masters, system);
+  auto identify = [authority](const peer_credential& shown) {
+    return authority->identify(shown, std::chrono::system_clock::now());
+  };
   guard_options options{.tls = {},
-                        .checker = master_checker(authority, link),
+                        .checker
+                        = master_checker(identify, remote_checker(link)),
                         .allows_plaintext = flags.allow_plaintext,
                         .http = *http};
   auto security = std::make_shared<node_security>(
