@@ -12,11 +12,14 @@ import internet
 from fixture import Site
 from host import REGISTRY
 from peers import wait
+from sanitizers import IS_SANITIZED
 from tutorial_test import ROOT
 
 STORED = ROOT / "tests/compatibility/images/kept-1.tar.xz"
 STORED_IMAGE = \
     "69fc1163a330565d0dde732fad34302bbacbf28e73b371d3f4e01d9531da65db"
+# Of an unused image, in seconds. A build's deployment must follow within it.
+LIFETIME = 40 if IS_SANITIZED else 4
 BASE = f"FROM {REGISTRY}/base"
 SERVER = f"""{BASE}
 COPY . /www
@@ -62,7 +65,8 @@ class BuildsTest(unittest.TestCase):
         host.shell(f"""truncate -s 600M /srv/disk; mkfs.ext4 -q /srv/disk
             mount -o loop /srv/disk /srv/data
             agorad local --agents 2 --work-dir /srv/data/local \\
-            --resources cpus:8 --master-setting unused-image-lifetime=4s \\
+            --resources cpus:8 \\
+            --master-setting unused-image-lifetime={LIFETIME}s \\
             --agent-setting build-cache-size=30MiB \\
             --agent-setting hidden-paths=/usr/share/doc \\
             --balancer --agent-setting cgroups-root={host.cgroups} \\

@@ -10,7 +10,7 @@ import ssl
 import subprocess
 import unittest
 
-from builds_test import SERVER, publish_base
+from builds_test import LIFETIME, SERVER, publish_base
 from fixture import IdleSite
 from host import until
 from restic_fixture import PASSWORD, unpack_repository
@@ -21,7 +21,8 @@ class Servers(IdleSite):
 
     def setup_command(self, host, *words):
         return super().setup_command(
-            host, *words, "--master-setting=unused-image-lifetime=8s",
+            host, *words,
+            f"--master-setting=unused-image-lifetime={2 * LIFETIME}s",
             "--master-setting=agent-timeout=10s")
 
 
