@@ -91,7 +91,9 @@ void set_process_defaults(bool is_borrower) {
     set_default_limit(limit);
   set_oom_score(is_borrower ? "1000" : "0");
   syscall(SYS_personality, 0);
-  prctl(PR_SET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL);
+  // A killed process frees its huge pages only at the end of its exit. A
+  // borrower may get no cpu for that, and the kernel would kill an owner next.
+  prctl(PR_SET_THP_DISABLE, is_borrower ? 1UL : 0UL, 0UL, 0UL, 0UL);
   prctl(PR_CAP_AMBIENT, static_cast<unsigned long>(PR_CAP_AMBIENT_CLEAR_ALL),
         0UL, 0UL, 0UL);
 }
