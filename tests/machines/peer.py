@@ -39,7 +39,7 @@ class Server:
 
     def __init__(self, name):
         self.name, self.datagrams = name, []
-        self.is_ready, self.first_passed = "GATED" not in os.environ, None
+        self.is_ready, self.passes = "GATED" not in os.environ, []
 
     def listen(self, port):
         datagrams = socket.socket(type=socket.SOCK_DGRAM)
@@ -61,8 +61,8 @@ class Server:
         for line in link.makefile("rb"):
             if line == b"\r\n":
                 status = 200 if self.is_ready else 503
-                if status == 200 and not self.first_passed:
-                    self.first_passed = time.monotonic()
+                if status == 200 and len(self.passes) < 100:
+                    self.passes.append(time.monotonic())
                 return link.sendall(b"HTTP/1.0 %d -\r\n\r\n%s"
                                     % (status, self._answer(client)))
             if not line.endswith(b"\r\n"):
@@ -82,8 +82,9 @@ class Commands:
     def become_ready(self):
         self._server.is_ready = True
 
-    def first_passed(self):
-        return self._server.first_passed
+    def passes(self):
+        """The times of its first answers with the status 200."""
+        return self._server.passes
 
     def resolve(self, host):
         with contextlib.suppress(socket.gaierror):

@@ -75,7 +75,7 @@ class GoalsTest(fixture.TwoMachinesTest):
         self.assertGreaterEqual(ratio, 0.72)
 
     def test_ready_instance_is_soon_reachable(self):
-        delays = []
+        delays, after_last = [], []
         for batch in range(20):
             tasks = self.deploy(*(
                 app(f"/gated-{batch}-{index}", self.one, env={"GATED": "1"},
@@ -86,12 +86,16 @@ class GoalsTest(fixture.TwoMachinesTest):
                                lambda: self.client.resolve(task.name[1:]))
                 task.become_ready()
                 reached = self.client.first_connection(address)
-                delays.append(1000 * (reached - task.first_passed()))
+                # After its 503s, the check must pass several times in a row.
+                passes = [one for one in task.passes() if one < reached]
+                delays.append(1000 * (reached - passes[0]))
+                after_last.append(1000 * (reached - passes[-1]))
             for task in tasks:
                 self.site.agora("app", "destroy", task.name, "--force")
         p99 = sorted(delays)[math.ceil(0.99 * len(delays)) - 1]
         print("\nms from a passed check to a connection from another machine, "
-              f"{len(delays)} times: median {spread(delays)}, p99 {p99:.0f}")
+              f"{len(delays)} times: median {spread(delays)}, p99 {p99:.0f}; "
+              f"from the last check in that row: {spread(after_last)}")
         self.assertLess(p99, 100)
 
     def test_start_is_about_as_fast_as_on_the_bridge(self):
