@@ -188,7 +188,6 @@ discovery_machine::take_source_report(size_t source) {
             }))
           summary.add_drained(id);
   summary.set_probes(true);
-  reaches_.report(state.framework, summary);
   for (const auto& [name, ids] : held_)
     if (name.starts_with(state.framework + "/"))
       summary.mutable_held()->Add(ids.begin(), ids.end());
@@ -196,9 +195,12 @@ discovery_machine::take_source_report(size_t source) {
     verifiers_.at(source).claims().add_to(summary, [this](const auto& name) {
       return routes_.is_left_out(name);
     });
-  auto bytes = summary.SerializeAsString();
-  if (std::exchange(state.reported, bytes) == bytes && state.traffic.empty())
+  auto content = summary.SerializeAsString() + " "
+                 + std::to_string(reaches_.version_of(state.framework));
+  if (std::exchange(state.reported, content) == content
+      && state.traffic.empty())
     return std::nullopt;
+  reaches_.report(state.framework, summary);
   return balancer_report{std::move(summary), state.findings,
                          std::exchange(state.traffic, {})};
 }

@@ -67,14 +67,24 @@ void reach_table::put(const key& which, target wanted) {
 void reach_table::erase(const key& which) {
   if (auto known = targets_.extract(which))
     due_.erase({known.mapped().due, which});
-  listed_.erase(which);
+  target unlisted;
+  unlisted.answers = true;
+  note_listing(which, unlisted);
 }
 
 void reach_table::note_listing(const key& which, const target& one) {
-  if (one.is_awaited || !one.answers)
-    listed_.insert(which);
-  else
-    listed_.erase(which);
+  const auto& name = std::get<0>(which);
+  auto at = listed_.try_emplace(name.substr(0, name.find('/'))).first;
+  auto& listed = at->second;
+  auto note = [&](std::set<key>& keys, bool is_member) {
+    if (is_member ? keys.insert(which).second : keys.erase(which) != 0)
+      listed.version = ++last_version_;
+  };
+  note(listed.awaited, one.is_awaited);
+  note(listed.down, one.is_down);
+  note(listed.unknown, !one.answers && !one.is_down);
+  if (listed.awaited.empty() && listed.down.empty() && listed.unknown.empty())
+    listed_.erase(at);
 }
 
 std::vector<probe> reach_table::take_probes(steady_time now) {
@@ -142,32 +152,43 @@ std::optional<steady_time> reach_table::next_deadline() const {
 
 void reach_table::report(const std::string& framework,
                          catalog::Report& to) const {
-  auto prefix = framework + "/";
-  auto first = listed_.lower_bound({prefix, "", 0});
-  auto last = std::find_if(first, listed_.end(), [&](const key& which) {
-    return !std::get<0>(which).starts_with(prefix);
-  });
-  std::set<std::string> released;
-  for (auto at = first; at != last; ++at)
-    if (targets_.at(*at).is_awaited)
-      released.insert(std::get<0>(*at));
+  auto found = listed_.find(framework);
+  if (found == listed_.end())
+    return;
+  const auto& listed = found->second;
+  auto has_room = [&] {
+    return to.reaches_size() < report_limit;
+  };
+  auto add = [&](const key& which, bool answers, bool is_down) {
+    auto& entry = *to.add_reaches();
+    entry.set_instance(std::get<1>(which));
+    entry.set_port(std::get<2>(which));
+    entry.set_answers(answers);
+    entry.set_is_down(is_down);
+  };
   // Neither an outage nor a restart, after which nothing is known, may crowd
   // out what a release waits for.
-  for (auto rank : {0, 1, 2})
-    for (auto at = first; at != last && to.reaches_size() < report_limit;
-         ++at) {
-      const auto& one = targets_.at(*at);
-      if (rank
-          != (released.contains(std::get<0>(*at)) ? 0
-              : one.is_down                       ? 1
-                                                  : 2))
-        continue;
-      auto& entry = *to.add_reaches();
-      entry.set_instance(std::get<1>(*at));
-      entry.set_port(std::get<2>(*at));
-      entry.set_answers(one.answers);
-      entry.set_is_down(one.is_down);
-    }
+  std::set<std::string_view> released;
+  for (auto next = listed.awaited.begin();
+       next != listed.awaited.end() && has_room(); ++next) {
+    const auto& name = std::get<0>(*next);
+    if (!released.insert(name).second)
+      continue;
+    for (auto at = targets_.lower_bound({name, "", 0});
+         at != targets_.end() && std::get<0>(at->first) == name && has_room();
+         ++at)
+      if (const auto& one = at->second; one.is_awaited || !one.answers)
+        add(at->first, one.answers, one.is_down);
+  }
+  for (const auto* keys : {&listed.down, &listed.unknown})
+    for (auto at = keys->begin(); at != keys->end() && has_room(); ++at)
+      if (!released.contains(std::get<0>(*at)))
+        add(*at, false, keys == &listed.down);
+}
+
+uint64_t reach_table::version_of(const std::string& framework) const {
+  auto found = listed_.find(framework);
+  return found != listed_.end() ? found->second.version : 0;
 }
 
 } // namespace agora::discovery

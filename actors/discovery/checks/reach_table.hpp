@@ -39,6 +39,8 @@ public:
 
   /// Adds catalog::Report::reaches.
   void report(const std::string& framework, catalog::Report& to) const;
+  /// Changes when the report does, so that no other event pays for an outage.
+  uint64_t version_of(const std::string& framework) const;
 
 private:
   /// The service's name, the instance's id, and the port's index.
@@ -59,14 +61,23 @@ private:
     uint64_t open = 0;
   };
 
+  /// The targets that one framework's reports name.
+  struct listing {
+    std::set<key> awaited;
+    std::set<key> down;
+    std::set<key> unknown;
+    uint64_t version = 0;
+  };
+
   void put(const key& which, target wanted);
   void erase(const key& which);
   void note_listing(const key& which, const target& one);
 
   std::map<key, target> targets_;
   std::set<std::pair<steady_time, key>> due_;
-  /// Those that reports name.
-  std::set<key> listed_;
+  /// By framework; none is empty.
+  std::map<std::string, listing> listed_;
+  uint64_t last_version_ = 0;
   std::map<uint64_t, key> open_;
   uint64_t last_probe_ = uint64_t{1} << 62;
   /// When the open probes are looked at next; sooner until `hurried_until_`.

@@ -427,6 +427,12 @@ load_cluster::wait(const std::function<std::optional<std::string>()>& missing) {
   }
 }
 
+status load_cluster::check_signals() const {
+  pollfd watched{signals_.get(), POLLIN, 0};
+  return ::poll(&watched, 1, 0) > 0 ? fail(errc::shutting_down, "interrupted")
+                                    : status{};
+}
+
 status load_cluster::look() {
   std::vector<pollfd> watched{{signals_.get(), POLLIN, 0}};
   std::vector<load_worker*> workers;
@@ -437,7 +443,7 @@ status load_cluster::look() {
     }
   ::poll(watched.data(), watched.size(), look_ms);
   if (watched.front().revents != 0)
-    return fail(errc::shutting_down, "interrupted");
+    return check_signals();
   for (size_t i = 0; i < workers.size(); ++i)
     if (watched[i + 1].revents != 0)
       if (auto err = workers[i]->receive())

@@ -103,6 +103,9 @@ public:
   /// wait is given up when it stays the same for too long.
   status wait(const std::function<std::optional<std::string>()>& missing);
 
+  /// Fails after SIGINT or SIGTERM; for a loop that does not `wait`.
+  status check_signals() const;
+
   /// What the master that leads says of the cluster.
   result<session::ClusterStatus> ask_status();
 

@@ -177,6 +177,8 @@ private:
   /// Starts and stops the probe's instance.
   status run_round(std::vector<double>& from_ready,
                    std::vector<double>& from_request) const {
+    if (auto failed = cluster_.check_signals())
+      return failed;
     auto asked_at = wall_milliseconds();
     auto failed = scale_probe(1);
     if (!failed)

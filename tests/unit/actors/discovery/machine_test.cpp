@@ -126,6 +126,23 @@ TEST_F(DiscoveryMachineTest, OutputSleepsUntilItIsDueOrThePositionChanges) {
   EXPECT_TRUE(machine.take_batch(1, now));
 }
 
+TEST_F(DiscoveryMachineTest, ReportsAnAnswerOnceAndOnlyToItsFramework) {
+  auto service = sample("/a", {{"0_VHOST", "a"}});
+  service.mutable_definition()->mutable_ports(0)->set_is_watched(true);
+  service.mutable_instances(0)->set_awaits_answer(true);
+  snapshot(0, "f", {service});
+  snapshot(1, "g", {});
+  ASSERT_TRUE(machine.take_source_report(0));
+  ASSERT_TRUE(machine.take_source_report(1));
+  for (const auto& one : machine.take_probes(now))
+    machine.take_probe_results({{one.id, probe_outcome::answered}}, now);
+  auto report = machine.take_source_report(0).value_or(balancer_report{});
+  ASSERT_EQ(report.summary.reaches_size(), 1);
+  EXPECT_TRUE(report.summary.reaches(0).answers());
+  EXPECT_FALSE(machine.take_source_report(0));
+  EXPECT_FALSE(machine.take_source_report(1));
+}
+
 TEST(ServiceCatalog, KeepsAnAddressThatCannotBeResolvedAgain) {
   service_catalog services{"e"};
   auto service = sample("/a");

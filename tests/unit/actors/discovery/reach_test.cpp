@@ -5,6 +5,8 @@
 #include "runtime/contract/codes.hpp"
 #include "tests/unit/actors/discovery/sample_services.hpp"
 
+#include <random>
+
 namespace agora::discovery {
 namespace {
 
@@ -102,6 +104,55 @@ TEST_F(ReachTest, AnOutageDoesNotCrowdOutARelease) {
   web.mutable_instances(0)->set_awaits_answer(true);
   put({});
   EXPECT_EQ(reported(), "answers");
+}
+
+TEST_F(ReachTest, AnOutageGoesBeforeWhatIsNotKnown) {
+  put();
+  play(std::chrono::seconds{10}, probe_outcome::refused);
+  for (int i = 0; i < reach_table::report_limit; ++i)
+    table.put("f/a" + std::to_string(i),
+              std::make_shared<catalog::Service>(web), {0});
+  catalog::Report report;
+  table.report("f", report);
+  EXPECT_EQ(report.reaches_size(), reach_table::report_limit);
+  EXPECT_EQ(reported(), "down");
+}
+
+TEST_F(ReachTest, ALastingOutageAsksForNoFurtherReport) {
+  put();
+  play(std::chrono::seconds{10}, probe_outcome::refused);
+  auto version = table.version_of("f");
+  put();
+  table.put("g/web", std::make_shared<catalog::Service>(web), {0});
+  EXPECT_GT(play(std::chrono::seconds{10}, probe_outcome::refused), 0U);
+  EXPECT_EQ(table.version_of("f"), version);
+}
+
+TEST_F(ReachTest, NoReportChangesWithoutItsVersion) {
+  std::mt19937 random{1};
+  auto pick = [&](uint32_t count) {
+    return random() % count;
+  };
+  std::map<uint64_t, std::string> reports;
+  for (int step = 0; step < 2'000; ++step) {
+    auto id = "/" + std::to_string(pick(3));
+    web.mutable_instances(0)->set_id(id);
+    web.mutable_instances(0)->set_awaits_answer(pick(2) == 0);
+    if (pick(2) == 0)
+      play(std::chrono::milliseconds{pick(5'000)},
+           pick(2) == 0 ? probe_outcome::answered : probe_outcome::refused);
+    else
+      table.put("f" + id,
+                pick(4) == 0 ? nullptr
+                             : std::make_shared<catalog::Service>(web),
+                pick(4) == 0 ? std::set<int>{} : std::set{0});
+    catalog::Report report;
+    table.report("f", report);
+    auto text = report.ShortDebugString();
+    ASSERT_EQ(reports.try_emplace(table.version_of("f"), text).first->second,
+              text);
+  }
+  EXPECT_GT(reports.size(), 100U);
 }
 
 TEST(NextRoutes, AreRefusedUntilTheRivalGivesUpItsDomain) {
