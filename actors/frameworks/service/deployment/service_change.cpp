@@ -19,6 +19,7 @@
 #include "actors/frameworks/service/model/image_volumes.hpp"
 #include "actors/frameworks/service/model/pinned_images.hpp"
 #include "actors/frameworks/service/model/port_promises.hpp"
+#include "actors/frameworks/service/state/access_edits.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -360,6 +361,8 @@ void prepare_change(service_change& change, const service_table& table,
       inherit_former_mem(*spec, *service, found);
     mark_preparation(*spec, service, version);
     stamp(*spec, service, change.restart, version);
+    if (service != nullptr)
+      check_access_edit(*service, *spec, found);
     if (is_edit && present != nullptr)
       warn_of_kept_digests(*present, *spec, found);
   }

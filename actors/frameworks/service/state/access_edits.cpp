@@ -2,9 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/state/access_edits.hpp"
 
+#include "actors/frameworks/service/codec/balancer_codec.hpp"
 #include "actors/frameworks/service/model/http_key.hpp"
 #include "actors/frameworks/service/model/routing_view.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/contract/balancer_keys.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
 #include <map>
@@ -12,6 +16,35 @@
 namespace agora::service {
 
 namespace {
+
+constexpr const char* no_address = "0.0.0.0/32";
+
+/// Empty if there is none.
+const Http::Access& rule_at(const App& app, const std::string& path) {
+  auto found = app.http().paths().find(path);
+  return found != app.http().paths().end() ? found->second
+                                           : Http::Access::default_instance();
+}
+
+bool is_same_rule(const Http::Access& one, const Http::Access& other) {
+  return one.SerializeAsString() == other.SerializeAsString();
+}
+
+bool admits_nobody(const Http::Access& rule) {
+  return rule.allow_size() == 1 && rule.allow(0) == no_address;
+}
+
+/// Whether the old version has the rule at `path`, and all above and below it
+/// on which an edit may rely.
+bool shares_rules(const App& present, const App& old, const std::string& path) {
+  auto own = ascii_lower(bare_path(path)) + "/";
+  return is_same_rule(rule_at(present, path), rule_at(old, path))
+         && std::ranges::all_of(present.http().paths(), [&](const auto& entry) {
+              auto other = ascii_lower(bare_path(entry.first)) + "/";
+              return !(own.starts_with(other) || other.starts_with(own))
+                     || is_same_rule(entry.second, rule_at(old, entry.first));
+            });
+}
 
 /// The part of `kept` that an edit has not shut out. An empty `allow` admits
 /// everyone.
@@ -36,7 +69,7 @@ std::vector<std::string> still_allowed(const Http::Access& before,
                            overlaps);
   }
   if (networks.empty())
-    networks.emplace_back("0.0.0.0/32");
+    networks.emplace_back(no_address);
   networks.resize(std::min(networks.size(), allow_items_limit));
   return networks;
 }
@@ -66,21 +99,22 @@ void keep_new_access_rules(const App& present, const App& next, App& original) {
     return;
   auto needs_tls = !present.http().https_only();
   auto prefix = bare_path(original.http().prefix());
-  const auto& known = present.http().paths();
+  const auto old = original;
   // The rules above a path come after its own, which may be replaced whole.
   const std::map<std::string, Http::Access, std::greater<>> rules{
     next.http().paths().begin(), next.http().paths().end()};
   for (const auto& [path, rule] : rules) {
-    auto found = known.find(path);
-    auto before = found != known.end() ? found->second : Http::Access{};
+    auto before = rule_at(present, path);
     // A rule must lie within its app's prefix, so one above it moves there.
     auto is_above = path != "/" && prefix.starts_with(bare_path(path) + "/");
     const auto& place = is_above ? prefix : path;
-    if (before.SerializeAsString() == rule.SerializeAsString()
-        || check_http_access(place, rule, prefix))
+    if (is_same_rule(before, rule) || check_http_access(place, rule, prefix))
       continue;
     auto& kept = (*original.mutable_http()->mutable_paths())[place];
-    if (!is_above && kept.SerializeAsString() == before.SerializeAsString())
+    // New users above must not replace those that the path has for itself.
+    if (is_above && rule_at(next, place).has_users())
+      before.clear_users();
+    if (!is_above && shares_rules(present, old, path))
       kept = rule;
     else
       tighten(before, rule, kept);
@@ -89,6 +123,34 @@ void keep_new_access_rules(const App& present, const App& next, App& original) {
   if (needs_tls && next.http().https_only()
       && has_domain(original, *ports.begin(), false))
     original.mutable_http()->set_https_only(true);
+}
+
+void check_access_edit(const service_entry& service, const Spec& next,
+                       findings& found) {
+  const auto& present = service.record.target();
+  const auto* old = service.old_spec();
+  if (old != &service.record.original() || next.config() != present.config()
+      || next.has_pod())
+    return;
+  auto merged = old->app();
+  keep_new_access_rules(present.app(), next.app(), merged);
+  if (google::protobuf::util::MessageDifferencer::Equals(merged.http(),
+                                                         old->app().http()))
+    return;
+  findings own;
+  complete_balancer_keys(merged, "", own);
+  for (const auto& one : own.errors)
+    found.require(!one.path.starts_with("/http"), "/http",
+                  "the old version, which still serves, cannot take this "
+                  "change ("
+                    + one.path + ": " + one.text
+                    + "); finish the upgrade or roll it back first");
+  for (const auto& [path, rule] : merged.http().paths())
+    if (admits_nobody(rule) && !admits_nobody(rule_at(old->app(), path)))
+      found.warn("/http/paths",
+                 path
+                   + " admits nobody until the upgrade has finished, since "
+                     "the old version's rule has none of these addresses");
 }
 
 } // namespace agora::service

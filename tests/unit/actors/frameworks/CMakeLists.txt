@@ -71,4 +71,5 @@ agora_test(actors_canary_test
           service/canary/interference_test.cpp service/canary/outages_test.cpp
           service/canary/doctor_test.cpp service/canary/evidence_test.cpp
           service/canary/check_test.cpp service/canary/rollback_test.cpp
+          service/canary/access_edits_test.cpp
   DEPENDS agora::actors_frameworks_service_api)

@@ -172,6 +172,39 @@ TEST_F(RollbackTest, ARuleAboveTheOldVersionsPrefixClosesAllOfIt) {
   EXPECT_THAT(rules.at("/api/v1").allow(), testing::ElementsAre("192.0.2.1"));
 }
 
+TEST_F(RollbackTest, AnEditThatShutsEveryoneOutIsWarnedOf) {
+  auto allowing = [](const std::string& address, const std::string& more) {
+    return "'http':{'paths':{'/admin':{'allow':['" + address + "']" + more
+           + "}}}";
+  };
+  const std::string users = ",'users':{'secret':'s'}";
+  put("/web",
+      "'domains':['web.example'],'canary':{}," + allowing("192.0.2.1", ""));
+  converge();
+  release("{'percent':10}", "," + allowing("192.0.2.1", users));
+  auto warning_of = [&](const std::string& keys) {
+    auto answer = request("PUT", "/v2/apps/web?force=true", "{" + keys + "}");
+    EXPECT_EQ(answer.status, 200);
+    return std::string{field_value(answer.raw.headers, "Agora-Warning")};
+  };
+  EXPECT_THAT(warning_of(allowing("192.0.2.0/24", users)),
+              testing::Not(HasSubstr("nobody")));
+  EXPECT_THAT(warning_of(allowing("203.0.113.1", users)),
+              HasSubstr("/admin admits nobody"));
+}
+
+TEST_F(RollbackTest, ARuleThatTheOldVersionCannotTakeIsRefused) {
+  put("/web", "'domains':['web.example'],'canary':{},"
+              "'labels':{'HAPROXY_0_HTTP_BACKEND_PROXYPASS_PATH':'/a'}");
+  converge();
+  release("{'percent':10}", ",'labels':{},'domains':['web.example']");
+  auto answer
+    = request("PUT", "/v2/apps/web?force=true",
+              "{'http':{'paths':{'/admin':{'allow':['192.0.2.1']}}}}");
+  EXPECT_EQ(answer.status, 422);
+  EXPECT_THAT(answer.raw.body, HasSubstr("the old version"));
+}
+
 /// Each member is the `paths` of a version, whose prefix is /api; that of the
 /// old one is /api/v1.
 struct rule_edit {
@@ -223,6 +256,20 @@ std::vector<rule_edit> rule_edits() {
      "192.0.2.2 "},
     {"RuleAboveIsOpened", rule(v1, a), rule("/api", a) + "," + rule(v1, a),
      rule("/api", "'0.0.0.0/0'") + "," + rule(v1, a), "192.0.2.1 "},
+    {"RuleReliesOnOneAbove", rule(v1, a),
+     rule(v1, a) + "," + rule("/", "", "s"),
+     rule(v1, "'0.0.0.0/0'") + "," + rule("/", "", "s"), "192.0.2.1 "},
+    {"RuleReliesOnOneBelow", rule(v1, a),
+     rule(v1, a) + "," + rule("/api/V1/x", a),
+     rule(v1, "'0.0.0.0/0'") + "," + rule("/api/V1/x", a), "192.0.2.1 "},
+    {"AnotherPathIsNoReason", rule(v1, a),
+     rule(v1, a) + "," + rule("/api/v", a),
+     rule(v1, b) + "," + rule("/api/v", a), "192.0.2.2 "},
+    {"UsersAboveAreReplaced", rule(v1, "", "s"), rule("/api", "", "s"),
+     rule("/api", "", "t"), "t"},
+    {"OwnUsersOutlastThoseAbove", rule(v1, "", "s"),
+     rule(v1, "", "s") + "," + rule("/api", "", "s"),
+     rule(v1, "", "s") + "," + rule("/api", "", "t"), "s"},
     {"AllowIsDropped", rule(v1, a, "old"), rule(v1, a, "new"),
      rule(v1, "", "new"), "192.0.2.1 old"},
     {"UsersAreDropped", rule(v1, a, "s"), rule(v1, b, "s"), rule(v1, b),
