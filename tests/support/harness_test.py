@@ -53,6 +53,12 @@ class HarnessTest(unittest.TestCase):
         self.assertEqual(done.returncode, 77)
         self.assertRegex(log.read_text(), r"^([\d.,]+ ){3}\S+ sh -c exit 77\n$")
 
+    def test_a_race_in_any_process_fails_the_suite(self):
+        report = 'echo "SUMMARY: a race" >"${TSAN_OPTIONS##*log_path=}.1"'
+        done = self.call(ISOLATED, "sh", "-c", report, TSAN_OPTIONS="")
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.stdout, "SUMMARY: a race\n")
+
     def test_failures_are_listed_with_their_assertions(self):
         (self.work / "log").write_text(self.ctest("""
             add_test(good echo "OSError: harmless")
