@@ -4,7 +4,7 @@
 import re
 
 from api_fixture import PREFIX, ApiTest
-from cluster import eventually, request
+from cluster import connect, eventually, request
 from documents import ROOT, document, operations
 from secure import bearer
 
@@ -107,10 +107,19 @@ class MatrixTest(ApiTest):
                 "X-Forwarded-For": client, **bearer(token)}).status
 
         master = self.master
-        self.assertTrue(any(
-            request(master, "/version", None, {
-                "X-Forwarded-For": "192.0.2.1", **bearer(None)}).status == 429
-            for _ in range(20_000)))
+        # With a handshake for each request, a busy machine stays below the
+        # rate that the master admits.
+        flood, headers = connect(
+            master, {"X-Forwarded-For": "192.0.2.1", **bearer(None)})
+        self.addCleanup(flood.close)
+
+        def is_refused():
+            flood.request("GET", "/ui/", None, headers)
+            response = flood.getresponse()
+            response.read()
+            return response.status == 429
+
+        self.assertTrue(any(is_refused() for _ in range(20_000)))
         self.assertEqual(status("192.0.2.2"), 200)
         for _ in range(200):
             self.assertEqual(request(master, PREFIX + "ca", None, {
