@@ -1,14 +1,22 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
-project(agora VERSION 0.1.0 LANGUAGES CXX
+cmake_minimum_required(VERSION 3.25...4.4)
+
+set(release_file ${CMAKE_CURRENT_SOURCE_DIR}/tools/python/agora/_release.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${release_file})
+file(STRINGS ${release_file} release REGEX "^VERSION = ")
+string(REGEX MATCH "[0-9.]+" release "${release}")
+
+project(agora VERSION ${release} LANGUAGES CXX
         DESCRIPTION "A distributed system kernel: offers, frameworks, tasks")
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# Agora has no modules, and the scan for them would turn unity builds off.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 

@@ -18,6 +18,12 @@ set(unchecked $<$<CONFIG:Release>:NDEBUG>)
 agora_precompiled_header(agora_proto_pch proto_pch.hpp protobuf::libprotobuf)
 target_compile_definitions(agora_proto_pch PRIVATE ${unchecked})
 
+# Beside the messages, whose folder every target and every installation has.
+file(CONFIGURE OUTPUT agora/release_number.h CONTENT [[
+#pragma once
+#define AGORA_RELEASE @PROJECT_VERSION_MINOR@
+]] @ONLY)
+
 # agora_proto_library(<name> <file>...)
 function(agora_proto_library name)
   # Generated code is not held to our warnings: its headers are SYSTEM, and it is

@@ -11,9 +11,10 @@
 
 namespace agora {
 
-/// Something that the log may hold only from a cluster version on. An older
-/// master would stop at it, or apply it differently. So the leader proposes it,
-/// and the fold applies it, only if `cluster_state::supports` says so.
+/// Something that the log holds only from a cluster version on. The fold
+/// applies it only if `cluster_state::supports` says so, because an old log
+/// must give the state that it gave then. So a row stays for good, unlike the
+/// release_gate that keeps a leader from proposing it too early.
 struct cluster_feature {
   /// Never changes, because old logs must replay as they were applied.
   uint32_t since = 0;
@@ -83,10 +84,9 @@ inline constexpr cluster_feature
 
 } // namespace feature
 
-/// The refusal of a request for a feature that the cluster does not support.
-inline status not_upgraded(const cluster_feature& needed,
-                           errc code = errc::version_mismatch) {
-  return fail(code,
+/// How the fold rejects an entry that needs a later version.
+inline status not_upgraded(const cluster_feature& needed) {
+  return fail(errc::version_mismatch,
               std::string{needed.name} + " need every master to be upgraded");
 }
 

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/release.hpp"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -10,7 +12,7 @@ namespace agora {
 /// The newest format of a log entry and of the stored records that this
 /// program understands. An entry of a newer one stops the node.
 /// cluster_features.hpp lists what each version has added.
-inline constexpr uint32_t cluster_version = 24;
+inline constexpr uint32_t cluster_version = this_release;
 
 /// The oldest format that is still understood: data of an older one is refused.
 inline constexpr uint32_t oldest_cluster_version = 2;

@@ -6,7 +6,7 @@
 
 namespace agora {
 
-/// "agorad agent 0.1.0": how a program introduces itself to peers and people.
+/// "agorad agent 0.25.0": how a program introduces itself to peers and people.
 inline std::string software_name(const std::string& program) {
   return program + " " AGORA_VERSION;
 }

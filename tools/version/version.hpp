@@ -11,10 +11,10 @@ namespace agora {
 /// Twelve digits of the commit that was built, or "unknown".
 const char* source_commit();
 
-/// Its time in seconds since the Unix epoch, which orders releases; or empty.
+/// Its time in seconds since the Unix epoch, which orders builds; or empty.
 const char* source_commit_time();
 
-/// "agorad 0.1.0 (commit 0123456789ab, cluster version 13)".
+/// "agorad 0.25.0 (commit 0123456789ab, cluster version 25)".
 inline std::string full_version(const std::string& program) {
   return program + " " AGORA_VERSION " (commit " + source_commit()
          + ", cluster version " + std::to_string(cluster_version) + ")";
