@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/client/tool_session_actor.hpp"
 
+#include "runtime/contract/program_build.hpp"
 #include "runtime/security/revoked_servers.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/transient_monitor.hpp"
@@ -333,7 +334,7 @@ tool_session_actor spawn_tool_session(caf::actor_system& system,
   options.backoff = backoff_of_few;
   options.introduction.set_protocol_version(session_protocol_version);
   options.introduction.set_kind(session::TOOL);
-  options.introduction.set_software("agora tool");
+  options.introduction.set_software(own_software_or("agora tool"));
   auto dial = [&system, options, link, nodes, limits](
                 const tool_session_actor& owner, const node_address& node) {
     auto with_address = options;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/gateway/admission_policy.hpp"
 
+#include "runtime/contract/release_window.hpp"
 #include "runtime/messaging/session_frame.hpp"
 
 namespace agora {
@@ -19,6 +20,12 @@ status admission_policy::judge(const session::OpenSession& request,
                   + std::to_string(session_protocol_version) + ", the peer ("
                   + request.software() + ") version "
                   + std::to_string(request.protocol_version()));
+  // Executors are users' programs. A scheduler is judged when it subscribes:
+  // that refusal ends it, so a tenant's parent starts it from the new program.
+  if (request.kind() != session::EXECUTOR
+      && request.kind() != session::SCHEDULER)
+    if (auto refused = check_release(request.software()))
+      return refused;
   if (!kinds.contains(request.kind()))
     return fail(errc::invalid_argument,
                 "sessions of kind " + session::PeerKind_Name(request.kind())

@@ -6,5 +6,5 @@ agora_library(actors/replication ACTORS
           peer_sessions.cpp replica_answers.cpp replica_flow.cpp
           replica_links.cpp replica_start.cpp snapshot_receiver.cpp
           snapshot_sender.cpp
-  DEPENDS agora::actors_session agora::runtime_messaging
+  DEPENDS agora::actors_session agora::runtime_contract agora::runtime_messaging
           agora::runtime_node agora::runtime_resources agora::storage_log)

@@ -5,6 +5,7 @@
 #include "actors/replication/replica_flow.hpp"
 #include "actors/session/connector_actor.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/release_window.hpp"
 #include "runtime/node/node_program.hpp"
 
 #include <algorithm>
@@ -230,6 +231,9 @@ status take_greeting(log_replica_ptr self, session_number number,
   auto& machine = state.log->machine();
   member_uid uid{hello.uid()};
   auto name = "master " + std::to_string(hello.number());
+  // The gateway has not seen the peer of a session that this master dialed.
+  if (auto refused = check_release(hello.software()))
+    return refused;
   if (uid == member_uid{})
     return fail(errc::malformed_message, name + " has no uid");
   if (uid == machine.self())

@@ -11,12 +11,18 @@
 
 namespace agora {
 
-/// How this process introduces itself: "agorad 0.1.0 (commit 0123456789ab,
-/// cluster version 17) committed 1798711200". Only agorad sets it, before it
-/// starts a thread: a library that knew the commit would be rebuilt with each.
+/// How this process introduces itself: "agorad 0.25.0 (commit 0123456789ab,
+/// cluster version 25) committed 1799400000". Only agorad and the admin tool
+/// set it, before they start a thread. So users' programs name no release, and
+/// no library is rebuilt with each commit.
 inline std::string& own_software() {
   static std::string software;
   return software;
+}
+
+/// own_software(), or `unnamed` in a user's program.
+inline std::string own_software_or(const char* unnamed) {
+  return own_software().empty() ? unnamed : own_software();
 }
 
 /// The release that a node runs. Other releases parse the same texts, so the
@@ -50,7 +56,7 @@ struct program_build {
     return name.empty() ? "an earlier release" : name;
   }
 
-  /// "0.1.0 (commit 0123456789ab, cluster version 17)"; empty if not known.
+  /// "0.25.0 (commit 0123456789ab, cluster version 25)"; empty if not known.
   std::string name;
   /// The newest cluster version that it supports.
   uint32_t version = 0;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/program_build.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/node_connector.hpp"
@@ -22,6 +23,7 @@ inline http_client_options with_credentials(http_client_options options,
   if (options.connect_timeout.count() == 0)
     options.connect_timeout = cluster_connect_timeout;
   options.connect = node_connector;
+  options.user_agent = own_software_or("agora");
   if (auto own = process_credentials(); own && *own) {
     options.ca = (*own)->tls->material().ca;
     options.check_server = check_not_revoked;

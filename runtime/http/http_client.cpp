@@ -49,7 +49,7 @@ public:
     set(CURLOPT_NOSIGNAL, 1L);
     // A timeout does not wait for a slow name lookup, and stall other requests.
     set(CURLOPT_QUICK_EXIT, 1L);
-    set(CURLOPT_USERAGENT, "agora");
+    set(CURLOPT_USERAGENT, options_.user_agent.c_str());
     set(CURLOPT_HTTPHEADER, headers_.get());
     set(CURLOPT_WRITEFUNCTION, on_body);
     set(CURLOPT_WRITEDATA, this);

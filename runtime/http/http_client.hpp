@@ -60,6 +60,7 @@ struct http_client_options {
   /// If set, it makes each connection, to HOST:PORT of the URL. It may block,
   /// so it is not for http_client.
   result<unique_fd> (*connect)(const std::string&) = nullptr;
+  std::string user_agent = "agora";
 };
 
 /// Blocks until the exchange is over.

@@ -9,3 +9,5 @@ target_compile_definitions(compatibility_test PRIVATE
   AGORA_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/data"
   AGORA_LASTING_FRAMEWORK="")
 add_dependencies(compatibility_test agora agora-shim agorad)
+
+agora_suite(compatibility.release_window)

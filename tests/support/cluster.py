@@ -292,7 +292,7 @@ class Cluster:
                  str(os.getpid())], stdout=log, stderr=log,
                 env={**NODE_SETTINGS, **os.environ, **self.environment})
 
-    def restore(self, backup):
+    def restore(self, backup, waits=True):
         """Replaces the data of the only master, and starts it again."""
         self.kill("master1")
         data = self.directory / "master1/data"
@@ -303,7 +303,8 @@ class Cluster:
              "--advertise", self.master_list, *(key if self.secure else [])],
             check=True, stdout=subprocess.DEVNULL)
         self.start("master1")
-        self.leader()
+        if waits:
+            self.leader()
 
     def write_archive(self, archive):
         """Packs the only master's data, and a backup named `backup`."""

@@ -6,6 +6,7 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 #include "actors/master/frameworks/mesos_subscription.hpp"
 #include "actors/master/offers/task_validator.hpp"
+#include "runtime/contract/release_window.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
@@ -45,10 +46,6 @@ status validate_description(const Call& call, const v1::FrameworkInfo& resolved,
         call.framework_info(), context.settings.roles_per_framework,
         known != nullptr ? roles_of(known->info) : std::vector<std::string>{}))
     return bad;
-  // An older master would read no role as "*".
-  if (!context.state.will_support(feature::mesos)
-      && roles_of(call.framework_info()).empty())
-    return not_upgraded(feature::mesos);
   auto preferences = preferences_in(call, context.settings);
   return preferences ? status{} : std::move(preferences.error());
 }
@@ -78,10 +75,10 @@ void framework_desk::subscribe(call_origin from,
   // framework.
   if (subscribing_.contains(session) || standbys_.has(session))
     return;
-  // The driver dials again: the version is raised once all masters allow it.
-  if (!from.key.empty() && !context_.state.will_support(feature::keys))
-    return context_.out.close(session,
-                              not_upgraded(feature::keys, errc::conflict));
+  if (auto software = context_.scheduler_software.find(session);
+      software != context_.scheduler_software.end())
+    if (auto refused = check_release(software->second))
+      return refuse(session, text_of(refused), code_of(refused));
   auto& info = *call.mutable_framework_info();
   // An empty id means the same as none.
   if (info.has_id() && info.id().value().empty())
@@ -160,7 +157,7 @@ void framework_desk::propose_subscription(
     what.set_key(from.key);
   if (!call.scheduler_task().value().empty())
     what.set_scheduler_task(call.scheduler_task().value());
-  if (from.driver != 0 && context_.state.will_support(feature::drivers)) {
+  if (from.driver != 0) {
     what.set_driver(from.driver);
     what.set_returns(from.returns);
   }
@@ -235,7 +232,7 @@ void framework_desk::send_subscribed(session_number session,
     note.set_reads_usage(true);
     note.set_pulls_images(true);
     note.set_changes_volumes(true);
-    note.set_takes_demands(context_.state.supports(feature::preemption));
+    note.set_takes_demands(true);
   }
   auto& master = *note.mutable_master_info();
   auto& address = context_.settings.address;
