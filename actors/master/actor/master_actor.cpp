@@ -8,6 +8,7 @@
 #include "actors/master/actor/master_role.hpp"
 #include "actors/master/actor/master_turn.hpp"
 #include "actors/master/actor/master_tools.hpp"
+#include "actors/master/actor/master_upgrade.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/logfmt.hpp"
 
@@ -116,6 +117,9 @@ bool is_current_plan(master_ptr self) {
 
 void tick(master_ptr self) {
   history::follow_state(self->state);
+  if (auto& upgrade = self->state.upgrade;
+      upgrade && upgrade->timer.fired(self->clock().now()))
+    continue_upgrade(self);
   auto* leading = self->state.leading.get();
   // The tick may be from an earlier leadership.
   if (leading == nullptr || !leading->timer.fired(self->clock().now()))

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/interfaces.hpp"
+#include "actors/master/leadership/version_raise.hpp"
 #include "actors/master/machine/master_machine.hpp"
 #include "actors/master/history/history_actor.hpp"
 #include "actors/master/leadership/digest_points.hpp"
@@ -90,6 +91,16 @@ struct master_leadership {
   time_point next_backlog_warning;
 };
 
+/// A master whose log leads, but whose state is too old to serve. It stays a
+/// standby until the raise is applied, so no agent or framework times out.
+struct master_upgrade {
+  log_leadership note;
+  version_raise raise = {};
+  wakeup_timer timer = {};
+  /// The log has been given the raise, and has not refused it.
+  bool proposed = false;
+};
+
 /// An open session.
 struct master_session {
   peer remote;
@@ -125,6 +136,7 @@ struct master_actor_state {
   std::unique_ptr<cluster_state> standby;
   /// Null unless this master leads.
   std::unique_ptr<master_leadership> leading;
+  std::optional<master_upgrade> upgrade;
   /// The next leadership begins a new generation.
   bool restored = false;
   uint64_t leaderships = 0;
@@ -174,6 +186,8 @@ using master_ptr = master_actor::stateful_pointer<master_actor_state>;
 /// sends what comes of it; otherwise it applies the log, and tells who leads.
 ///
 ///   standby --log_leadership: leads--> leading
+///   standby --log_leadership: leads, with an old state--> standby, which backs
+///     up and raises the version --the raise is applied--> leading
 ///   leading --log_leadership: another leads, or none--> standby
 ///   leading --the log refuses a proposal: not_leader--> leading, deposed:
 ///   mute,

@@ -3,6 +3,7 @@
 #include "actors/master/actor/master_role.hpp"
 
 #include "actors/master/actor/master_access.hpp"
+#include "actors/master/actor/master_upgrade.hpp"
 #include "actors/master/machine/entry_application.hpp"
 #include "actors/master/actor/history_requests.hpp"
 #include "actors/master/actor/master_turn.hpp"
@@ -140,6 +141,21 @@ bool apply_one(master_ptr self, const log_entry& entry, write_batch& changes) {
   return true;
 }
 
+void await_raise(master_ptr self, const log_leadership& note) {
+  auto& state = self->state;
+  if (state.upgrade && state.upgrade->note.term == note.term) {
+    state.upgrade->note = note;
+  } else {
+    state.upgrade = master_upgrade{note};
+    state.standing.await_raise();
+    logfmt::info("master backs up and raises an old state before it leads "
+                 "version={}",
+                 state.standby->version());
+  }
+  tell_gateway(self);
+  continue_upgrade(self);
+}
+
 void take(master_ptr self, const log_leadership& note) {
   auto& state = self->state;
   if (!note.cluster_id.empty()) {
@@ -149,6 +165,9 @@ void take(master_ptr self, const log_leadership& note) {
   auto renamed = state.standing.name_masters(note.masters);
   if (renamed)
     note_masters(tracked_masters(), note.masters);
+  if (note.leads && is_too_old_to_serve(state.cluster().version()))
+    return await_raise(self, note);
+  state.upgrade.reset();
   if (note.leads) {
     if (state.leading) {
       if (state.newest_term == note.term) {
@@ -199,6 +218,8 @@ void take(master_ptr self, const committed_entries& committed) {
   if (unsent != 0)
     self->send(state.log, entries_applied{unsent, std::move(changes)});
   tell_gateway(self);
+  if (state.upgrade && !is_too_old_to_serve(state.cluster().version()))
+    return take(self, log_leadership{state.upgrade->note});
   if (!state.leading)
     return;
   propose_next(self);

@@ -8,16 +8,22 @@ namespace agora {
 
 void master_standing::lead(epoch own_epoch) {
   leads_ = true;
+  awaits_raise_ = false;
   epoch_ = own_epoch;
   leader_.clear();
 }
 
 bool master_standing::follow(std::string leader) {
   auto changed = leads_ || leader != leader_;
-  leads_ = false;
+  leads_ = awaits_raise_ = false;
   epoch_ = {};
   leader_ = std::move(leader);
   return changed;
+}
+
+void master_standing::await_raise() {
+  follow({});
+  awaits_raise_ = true;
 }
 
 bool master_standing::name_masters(std::vector<std::string> addresses) {
@@ -50,6 +56,11 @@ status master_standing::refusal() const {
     return fail(errc::not_leader,
                 "master " + own_
                   + " does not lead any more; who does is not known yet");
+  if (awaits_raise_)
+    return fail(errc::not_leader,
+                "master " + own_
+                  + " must back up the data of an older release before it "
+                    "leads; if this lasts, its log says why the backup fails");
   if (leader_.empty())
     return fail(errc::not_leader,
                 "no master leads: no quorum, as far as master " + own_

@@ -30,6 +30,9 @@ public:
   /// @returns whether that is news.
   bool follow(std::string leader);
 
+  /// This master is elected, and leads once its state's version is raised.
+  void await_raise();
+
   /// Of all masters, HOST:PORT.
   /// @returns whether that is news.
   bool name_masters(std::vector<std::string> addresses);
@@ -65,6 +68,7 @@ public:
 private:
   std::string own_;
   bool leads_ = false;
+  bool awaits_raise_ = false;
   epoch epoch_;
   std::string leader_;
   std::vector<std::string> masters_;

@@ -31,8 +31,6 @@ namespace {
 /// memory of its bytes.
 constexpr size_t kept_messages_bytes = size_t{1} << 20;
 
-constexpr std::chrono::milliseconds backup_poll_interval{10};
-
 /// Both times are the log's, so a launch may span a failover.
 void record_launches(const cluster_state& state, const applied_entry& applied) {
   for (const auto& change : applied.transitions)
@@ -91,23 +89,15 @@ void master_machine::begin(const std::string& cluster_id) {
 }
 
 std::optional<uint32_t> master_machine::raise_version(uint32_t understood) {
-  auto before = context_.state.version();
-  auto version = std::min(understood, cluster_version);
-  awaited_version_ = 0;
+  auto raised
+    = raise_.review(context_.state.version(), understood, context_.settings);
   backup_poll_.reset();
-  if (before == 0 || version <= std::max(before, raised_version_))
+  if (raise_.awaited() != 0)
+    backup_poll_ = context_.now + version_raise::backup_poll_interval;
+  if (!raised)
     return std::nullopt;
-  // Older programs refuse a raised state, so the backup is the only way back.
-  if (const auto& is_backed_up = context_.settings.backup_before_raise;
-      is_backed_up && !is_backed_up(version)) {
-    awaited_version_ = version;
-    backup_poll_ = context_.now + backup_poll_interval;
-    return std::nullopt;
-  }
-  raised_version_ = version;
-  cluster::Entry raised;
-  raised.mutable_cluster_version_raised()->set_version(version);
-  context_.out.propose(std::move(raised));
+  auto version = raised->version();
+  context_.out.propose(std::move(*raised));
   return version;
 }
 
@@ -129,8 +119,6 @@ void master_machine::session_lost(const session_down& down) {
   receipts_.session_lost(down.number);
   context_.watchers.erase(down.number);
   context_.sending.erase(down.number);
-  context_.rotation.service_sessions.erase(down.number);
-  context_.rotation.watch_sessions.erase(down.number);
   tasks_.session_lost(down.number);
   agents_.session_lost(down.number, down.reason, down.silent_for);
   frameworks_.session_lost(down.number, down.reason);
@@ -221,8 +209,7 @@ void master_machine::from_tool(session_number session,
 }
 
 void master_machine::audit_proposal(size_t first, session::AuditRecord record) {
-  if (first < context_.out.proposals.size()
-      && context_.state.supports(feature::security))
+  if (first < context_.out.proposals.size())
     *context_.out.proposals.back().entry.mutable_audit() = std::move(record);
 }
 

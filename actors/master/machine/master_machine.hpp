@@ -9,6 +9,7 @@
 #include "actors/master/agents/agent_desk.hpp"
 #include "actors/master/agents/agent_listing.hpp"
 #include "actors/master/agents/drain_handler.hpp"
+#include "actors/master/leadership/version_raise.hpp"
 #include "actors/master/machine/call_receipts.hpp"
 #include "actors/master/nesting/tenant_upgrade_handler.hpp"
 #include "actors/master/state/master_context.hpp"
@@ -37,7 +38,7 @@ class master_machine {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// @param state As recovered from the log.
+  /// @param state As recovered from the log; never is_too_old_to_serve().
   /// @param own The epoch in which this master leads. It leads in a term once:
   ///        what it proposes there is told by the term from everything else.
   /// @param applied_index The newest entry that `state` has.
@@ -65,7 +66,7 @@ public:
   /// The version that waits for its backup; 0 for none. The caller repeats
   /// raise_version() with it at each tick.
   uint32_t awaited_version() const {
-    return awaited_version_;
+    return raise_.awaited();
   }
 
   // -- sessions ---------------------------------------------------------------
@@ -235,9 +236,7 @@ private:
   std::deque<own_proposal> contexts_;
   size_t in_flight_bytes_ = 0;
   call_receipts receipts_;
-  /// What this leadership has raised the cluster's version to; 0 for nothing.
-  uint32_t raised_version_ = 0;
-  uint32_t awaited_version_ = 0;
+  version_raise raise_;
   /// When to ask for its backup again.
   std::optional<time_point> backup_poll_;
   uint64_t first_own_ = 0;

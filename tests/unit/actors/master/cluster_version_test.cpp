@@ -64,20 +64,6 @@ public:
     return entries.at(0);
   }
 
-  /// What becomes of the SUBSCRIBE of a driver that says which one it is.
-  cluster::FrameworkSubscribed subscribed() {
-    auto scheduler = ++last_session_;
-    machine_.session_opened(scheduler);
-    session::SchedulerToMaster body;
-    *body.add_calls() = test::subscribe_call();
-    body.set_driver(7);
-    body.set_returns(true);
-    machine_.from_scheduler(scheduler, body);
-    auto entries = proposed();
-    EXPECT_EQ(entries.size(), 1u);
-    return entries.at(0).framework_subscribed();
-  }
-
   const master_machine& machine() const {
     return machine_;
   }
@@ -89,51 +75,33 @@ public:
 private:
   master_machine machine_;
   uint64_t index_ = 1;
-  session_number last_session_ = 1;
   std::vector<std::string> payloads_;
 };
 
 TEST(cluster_version,
      of_an_older_log_is_raised_before_anything_new_is_written) {
-  leader master{founded_at(oldest_cluster_version)};
+  leader master{founded_at(previous_release)};
   auto entries = master.proposed();
   ASSERT_EQ(entries.size(), 2u);
   EXPECT_TRUE(entries[0].has_term_started());
-  EXPECT_EQ(entries[0].version(), oldest_cluster_version);
+  EXPECT_EQ(entries[0].version(), previous_release);
   EXPECT_EQ(entries[1].cluster_version_raised().version(), cluster_version);
   EXPECT_EQ(entries[1].version(), cluster_version);
   // Until it is applied, an older member must be able to follow.
-  EXPECT_EQ(master.next().version(), oldest_cluster_version);
+  EXPECT_EQ(master.next().version(), previous_release);
   master.apply();
   EXPECT_EQ(master.version(), cluster_version);
   EXPECT_EQ(master.next().version(), cluster_version);
 }
 
-TEST(cluster_version, must_be_raised_before_drivers_are_told_apart) {
-  leader master{founded_at(oldest_cluster_version)};
-  master.proposed();
-  auto early = master.subscribed();
-  EXPECT_FALSE(early.has_driver() || early.has_returns());
-  master.apply();
-  auto known = master.subscribed();
-  EXPECT_EQ(known.driver(), 7u);
-  EXPECT_TRUE(known.returns());
-}
-
 TEST(cluster_version, is_raised_once_to_what_all_members_understand) {
-  leader master{founded_at(oldest_cluster_version), 0};
+  leader master{founded_at(previous_release), 0};
   ASSERT_EQ(master.proposed().size(), 1u) << "one is away";
-  master.understood_by_all(oldest_cluster_version);
+  master.understood_by_all(previous_release);
   EXPECT_TRUE(master.proposed().empty());
-  master.understood_by_all(3);
-  master.understood_by_all(3);
-  auto raised = master.proposed();
-  ASSERT_EQ(raised.size(), 1u);
-  EXPECT_EQ(raised[0].cluster_version_raised().version(), 3u);
-  master.apply();
-  EXPECT_EQ(master.version(), 3u);
   master.understood_by_all(cluster_version + 1);
-  master.proposed();
+  master.understood_by_all(cluster_version);
+  ASSERT_EQ(master.proposed().size(), 1u);
   master.apply();
   EXPECT_EQ(master.version(), cluster_version);
 }
