@@ -90,8 +90,7 @@ inline constexpr const char* volume_offer_prefix = "volume-";
 
 /// Ends the id of a task that never exists. The rest of the id, and the
 /// framework's id, are label values of a reservation. Reconciliation answers
-/// for the agent that has this reservation now. It is not a field, because it
-/// must also protect the moved volumes of older schedulers.
+/// for the agent that has this reservation now.
 inline constexpr std::string_view reservation_probe_suffix = "._probe";
 
 } // namespace agora

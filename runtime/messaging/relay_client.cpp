@@ -178,8 +178,7 @@ private:
                   reason.empty() ? "the server refuses this client" : reason);
     if (code == "404" && body["code"].is_null())
       return first_.failure(errc::version_mismatch,
-                            "is no master that can relay; an older one needs "
-                            "its own port, 7050");
+                            "is no master that can relay");
     return first_.failure(
       errc::unreachable,
       "says: " + (reason.empty() ? "HTTP status " + printable(code) : reason));

@@ -25,9 +25,8 @@ inline constexpr std::string_view vip_suffix
   = ".marathon.l4lb.thisdcos.directory";
 inline constexpr const char* replicas_prefix = "replicas.";
 
-/// A service with a primary has a second key, with this after its name. An
-/// older leader warns of that as an invalid name, so it does not silently leave
-/// out the replicas' name and the closing of connections.
+/// A service with a primary has a second key, with this after its name. The key
+/// is stored, so its wording stays.
 inline constexpr std::string_view primary_key_suffix
   = ":upgrade-the-masters-for-primary";
 

@@ -9,8 +9,7 @@
 
 // Some providers allow the device flow only to a client of another type than
 // the web UI's. With such a second client, `client_id` and `client_secret` of
-// SsoProvider have one line for each. An older leader refuses those settings,
-// whereas it would store an unknown field's secret unencrypted.
+// SsoProvider have one line for each.
 
 namespace agora {
 

@@ -35,7 +35,7 @@ namespace {
 [[maybe_unused]] const int skips_openssl_cleanup
   = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
-/// The refused node shows this text, so it also reaches older releases.
+/// The refused node shows this text.
 const char* rejoin_advice(long verdict, std::string_view unit) {
   if (verdict != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY
       && verdict != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN
@@ -46,7 +46,7 @@ const char* rejoin_advice(long verdict, std::string_view unit) {
              "security/cluster.key from another master and restart it"
            : "; if this agent has missed a key rotation, restart it with "
              "--join "
-             "and a new join token (upgrade it first, if it is older)";
+             "and a new join token";
 }
 
 /// OpenSSL reads from, and writes to, the strings of the current call.

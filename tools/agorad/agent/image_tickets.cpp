@@ -27,9 +27,9 @@ void write_ticket_file(const std::filesystem::path& file,
 json_value ticket_fields(const result<session::ToolResponse>& answer) {
   auto own = process_credentials();
   if (!answer || answer->token().token().empty() || !own || !*own)
-    return json_object{{"error", answer ? "the leader gives this agent no "
-                                          "ticket; is it upgraded?"
-                                        : text_of(answer.error())}};
+    return json_object{{"error", answer
+                                   ? "the leader gives this agent no ticket"
+                                   : text_of(answer.error())}};
   return json_object{{"ca", (*own)->tls->material().ca},
                      {"ticket", answer->token().token()}};
 }

@@ -66,8 +66,8 @@ result<pinned_token> read_join_token(const std::string& given, bool is_server) {
     return refuse("this is a server's token; add --server, or run `agora token "
                   "create --join worker` on a server");
   if (token->claims.hosts().empty())
-    return refuse("this token is of an older release; upgrade the masters, and "
-                  "create a new one with `agora token create --join`");
+    return refuse("this token is of an older release; create a new one with "
+                  "`agora token create --join`");
   return token;
 }
 

@@ -85,9 +85,7 @@ status ask_for_dial_back(const cluster_access& cluster, const machine& own) {
   request.set_dial_back(means_all_addresses(agent.listeners()["listen"].host)
                           ? ""
                           : to_string(agent.reached_at(own.record.address)));
-  auto bad = cluster.change(request);
-  // An older master refuses all requests that it does not know.
-  return code_of(bad) == errc::permission_denied ? status{} : bad;
+  return cluster.change(request);
 }
 
 } // namespace

@@ -8,15 +8,12 @@
 #include "runtime/contract/built_images.hpp"
 #include "runtime/images/image_store.hpp"
 #include "runtime/security/crypto.hpp"
-#include "storage/cluster/cluster_features.hpp"
 #include "storage/journal/errno_failure.hpp"
 #include "tools/agorad/repository_work.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/setup/enrollment.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
 #include "tools/agorad/setup/site_records.hpp"
-
-#include "agora/doctor/reports.pb.h"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -186,16 +183,6 @@ status site_backup::install() const {
 }
 
 status abandon_old_agents(const cluster_access& admin) {
-  // Before that version, the log forgets the shared volumes of a gone agent.
-  session::ToolRequest question;
-  question.set_get_node_reports("");
-  auto answer = admin.ask(question);
-  doctor::Reports reports;
-  if (!answer || !reports.ParseFromString(answer->node_reports())
-      || reports.cluster_version() < feature::volume_data.since)
-    return answer
-             ? fail(errc::conflict, "the cluster version is not raised yet")
-             : answer.error();
   session::ToolRequest list;
   auto& page = *list.mutable_get_agents()->mutable_page();
   session::ToolRequest request;
