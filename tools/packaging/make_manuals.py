@@ -3,7 +3,7 @@
 """Usage: make_manuals.py PROGRAMS INTO [EMULATOR...]
 
 Writes manual pages, completions and configuration files from the programs'
---help, so that they cannot differ from it.
+--help, so that they cannot differ from it. Adds the changelog.
 """
 import gzip
 import pathlib
@@ -13,6 +13,7 @@ import textwrap
 
 from command_tree import Command, read_command
 
+CHANGELOG = pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md"
 NODES = ("master", "agent", "services", "discovery")
 # These make no sense in a file.
 NOT_SETTINGS = ("--help", "--config", "--end-with-parent")
@@ -87,6 +88,9 @@ def main(programs: pathlib.Path, into: pathlib.Path,
     for node in NODES:
         files[f"share/agora/settings/{node}.conf"] = configuration(
             read_command(programs, ["agorad", node], emulator)).encode()
+    # The packages have the manual's pages beside the changelog.
+    files["share/doc/agora/CHANGELOG.md"] = CHANGELOG.read_bytes().replace(
+        b"](docs/", b"](")
     for path, content in files.items():
         (into / path).parent.mkdir(parents=True, exist_ok=True)
         (into / path).write_bytes(content)
