@@ -11,10 +11,8 @@ from unittest import mock
 
 import agora
 from cluster import eventually
-from one_port import _copy
 from python_fixture import ClusterTest
 
-GREETING = b"agora\0\0\1"
 NAME = "agora.test"
 HAPROXY = """
 defaults
@@ -52,40 +50,15 @@ def compute(client):
 class SessionPortTest(ClusterTest):
     shape = {"secure": False}
 
-    def through_proxy(self, is_older):
-        """Computes, and returns how each connection to that port began."""
-        host, port = self.cluster.address["master1"].split(":")
-        openings = []
-
-        def handle(client):
-            # An older master greets at once, and closes on anything else.
-            client.sendall(GREETING if is_older else b"")
-            first = client.recv(1 << 16)
-            openings.append(first[:len(GREETING)])
-            if is_older and not first.startswith(GREETING):
-                return
-            with socket.create_connection((host, int(port))) as master:
-                master.sendall(first)
-                master.recv(len(GREETING) * is_older, socket.MSG_WAITALL)
-                threading.Thread(target=_copy, args=(client, master)).start()
-                _copy(master, client)
-
-        with serving(handle) as address, mock.patch.object(
-                socket, "create_connection",
-                wraps=socket.create_connection) as dial:
-            self.assertEqual(compute(agora.Client(address)), 1)
-        dialed = ["%s:%d" % one.args[0] for one in dial.call_args_list]
-        self.assertIn(self.cluster.http["agent1"], dialed)
-        # Only the proxy has dialed the master's own port.
-        self.assertEqual(dialed.count(f"{host}:{port}"), sum(
-            one == GREETING or not is_older for one in openings))
-        return set(openings)
-
-    def test_a_master_gets_only_http(self):
-        self.assertEqual(self.through_proxy(False), {b"GET /ago"})
-
-    def test_an_older_master_gets_the_nodes_protocol(self):
-        self.assertEqual(self.through_proxy(True), {b"GET /ago", GREETING})
+    def test_the_session_port_leads_to_the_master_and_the_agents(self):
+        with mock.patch.object(socket, "create_connection",
+                               wraps=socket.create_connection) as dial:
+            client = agora.Client(self.cluster.address["master1"])
+            self.assertEqual(compute(client), 1)
+        self.assertEqual(
+            {"%s:%d" % call.args[0] for call in dial.call_args_list},
+            {self.cluster.address["master1"], self.cluster.http["master1"],
+             self.cluster.http["agent1"]})
 
     def test_curl_is_led_to_the_http_port(self):
         self.assertIn(b'"answered_by"', subprocess.check_output([

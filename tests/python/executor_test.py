@@ -206,11 +206,14 @@ class ExecutorTest(PoolTest):
             ["equal", "old", "fast"])], [True, False, True])
 
     def test_the_scheduler_names_the_keys_that_workers_take(self):
-        keys = dict.fromkeys(_handshake.FIRST_KEYS)
-        with mock.patch.object(_handshake, "FIRST_KEYS", []):
-            _handshake.check_worker_keys(self.client, keys)
-            with self.assertRaisesRegex(TypeError, "no 'gang'.* cpus,"):
-                _handshake.check_worker_keys(self.client, {"gang": 2})
+        keys = dict.fromkeys("""acceptedResourceRoles bandwidth constraints
+            container cpus description disk dockerDefaults env fetch files gpus
+            highPriority image labels mem network networks portDefinitions
+            preemptible priority resourceLimits role secrets
+            taskKillGracePeriodSeconds user""".split())
+        _handshake.check_worker_keys(self.client, keys)
+        with self.assertRaisesRegex(TypeError, "no 'gang'.* cpus,"):
+            _handshake.check_worker_keys(self.client, {"gang": 2})
 
     def test_bad_settings_name_their_cause(self):
         for key, value, kind in (

@@ -9,7 +9,6 @@ from unittest import mock
 
 import agora
 from agora._login import Login, choose_login
-from agora._protobuf import field
 
 FIRST = Login([("a", 1), ("b", 2)], "first", "CA1")
 LAB = Login([("::1", 3)])
@@ -54,13 +53,18 @@ class LoginTest(unittest.TestCase):
                          Login([("https://[::1]", 443)], "t"))
 
     def test_a_tenant_gets_the_highest_grant_of_a_single_sign_on(self):
-        viewer, operator = (
-            f"agoras_{(field(1, level) + field(3, role)).hex()}_00"
-            for level, role in ((3, b""), (2, b"team")))
+        # Field 1 of the claims is the level, and field 3 the role.
+        viewer, operator = (f"agoras_{claims.hex()}_00" for claims in (
+            b"\x08\x03\x1a\x00", b"\x08\x02\x1a\x04team"))
         (self.files / "login").write_text(f"a:1\n{viewer} {operator}\nCA1")
         self.assertEqual([self.choose(tenant=tenant).token
                           for tenant in ("", "team/one", "teams")],
                          [viewer, operator, viewer])
+
+    def test_a_truncated_token_is_named(self):
+        (self.files / "login").write_text("a:1\nagoras_08021a04_00\nCA1")
+        with self.assertRaisesRegex(agora.Error, "malformed"):
+            self.choose(tenant="team")
 
     def test_a_wrong_setting_is_named(self):
         for text, settings in {

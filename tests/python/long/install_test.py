@@ -9,6 +9,8 @@ import sys
 import tempfile
 import unittest
 
+from agora._release import VERSION
+
 SOURCE = pathlib.Path(__file__).resolve().parents[3] / "tools/python"
 
 
@@ -30,6 +32,8 @@ class InstallTest(unittest.TestCase):
         self.call(*pip, "--dry-run")
         self.call(*pip, "--no-deps", "--target", "site")
         self.assertTrue((self.top / "site/agora/py.typed").exists())
+        self.assertTrue(
+            (self.top / f"site/agora_cluster-{VERSION}.dist-info").exists())
         self.call(sys.executable, "-c", "import agora, sys; agora.Executor; "
                   "assert 'distributed' not in sys.modules; agora.dask.Cluster")
         self.assertIn("--agora-definition",

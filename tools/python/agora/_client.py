@@ -183,8 +183,7 @@ class Client:
         ran_at = began
         while True:
             found = self.request("GET", path)
-            # A scheduler of an older release has no verdict.
-            verdict = found.get("verdict", found)
+            verdict = found["verdict"]
             if verdict["state"] not in ("RUNNING", "PENDING"):
                 break
             if timeout is not None and time.monotonic() - began >= timeout:

@@ -16,6 +16,7 @@ from typing import Any, TypeVar, cast
 from ._answers import check
 from ._errors import NotFound
 from ._login import Address, address_text
+from ._release import VERSION
 
 CONNECT_SECONDS = 4.0
 # For each address of a name but the last.
@@ -131,7 +132,11 @@ class Endpoint:
 
     @property
     def headers(self) -> dict[str, str]:
-        return {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        # By this name, a node refuses a release that it cannot serve.
+        headers = {"User-Agent": f"agora-python/{VERSION}"}
+        if self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
+        return headers
 
     def dial(self) -> socket.socket:
         """A new socket, with TLS on a secure cluster. Raises OSError."""

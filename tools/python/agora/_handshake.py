@@ -7,7 +7,7 @@ import json
 import shlex
 import socket
 import sys
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -16,15 +16,9 @@ from ._bootstrap import (ANNOUNCEMENT, SECRET_BYTES, digest, python_version,
                          read_exactly)
 from ._client import Client
 from ._endpoint import ANSWER_SECONDS, Endpoint
-from ._errors import Error, NotFound, Refused
+from ._errors import Error, Refused
 from ._forward import Forward
 
-# A scheduler publishes the keys that workers take. Those too old for that have
-# these, so a new key is never added here.
-FIRST_KEYS = """acceptedResourceRoles bandwidth constraints container cpus
-    description disk dockerDefaults env fetch files gpus highPriority image
-    labels mem network networks portDefinitions preemptible priority
-    resourceLimits role secrets taskKillGracePeriodSeconds user""".split()
 # What users bring along from the standard executors and from Dask's clusters.
 OTHER_NAMES = {
     "n_workers": "the first argument", "cores": "cpus",
@@ -38,10 +32,7 @@ HERE = Path(__file__).parent
 
 
 def check_worker_keys(client: Client, keys: Json) -> None:
-    taken = FIRST_KEYS
-    if keys.keys() - {*taken, *OTHER_NAMES}:
-        with suppress(NotFound):
-            taken = client.request("GET", "/agora/job-keys")["workers"]
+    taken = client.request("GET", "/agora/job-keys")["workers"]
     for key in keys:
         if key in OTHER_NAMES:
             raise TypeError(f"workers take no {key!r}; use {OTHER_NAMES[key]}")

@@ -6,10 +6,9 @@ from __future__ import annotations
 import json
 import ssl
 from contextlib import closing
-from http.client import BadStatusLine, HTTPException
+from http.client import HTTPException
 from urllib.parse import urlencode, urlsplit
 
-from . import _session
 from ._answers import Json, check
 from ._endpoint import CONNECT_SECONDS, Endpoint, Trust
 from ._errors import Error, NotFound, Unavailable
@@ -55,8 +54,6 @@ class Nodes:
         self._ports: dict[Address, Endpoint] = {}
         self._server: Endpoint | None = None
         self._is_relayed = False
-        # The session port of the leader, if that is of an older release.
-        self._older: Endpoint | None = None
         self._tls = _context(login.ca, False) if login.ca else None
 
     def server(self) -> Endpoint:
@@ -72,13 +69,10 @@ class Nodes:
     def agent(self, agent_id: str) -> Endpoint:
         """The HTTP port of an agent, with a ticket that only it accepts."""
         server = self.server()
-        if older := self._older:
-            agent = _session.get_agent(older, agent_id)
-        else:
-            query = urlencode({"only": agent_id, "detailed": "true",
-                               "with_tickets": "true"})
-            listed = json.loads(_get(server, f"agents?{query}"))
-            agent = (listed.get("agents") or [{}])[0]
+        query = urlencode({"only": agent_id, "detailed": "true",
+                           "with_tickets": "true"})
+        listed = json.loads(_get(server, f"agents?{query}"))
+        agent = (listed.get("agents") or [{}])[0]
         if agent.get("state") == "awaited":
             raise ConnectionError(f"agent {agent_id} has not attached yet")
         if agent.get("state") != "attached" or not agent.get("http_port"):
@@ -123,19 +117,13 @@ class Nodes:
         port.token = self._login.token
         return port
 
-    def _probe(self, address: Address) -> tuple[Json, Address | None]:
-        """A master's list of masters, and its HTTP port if that is known."""
+    def _probe(self, address: Address) -> tuple[Json, Address]:
+        """A master's list of masters, and its HTTP port."""
         port = self._port(address)
         with closing(port.connect()) as connection:
             connection.sock.settimeout(CONNECT_SECONDS)
             connection.request("GET", "/agora/v1/masters", headers=port.headers)
-            try:
-                response = connection.getresponse()
-            except (BadStatusLine, ConnectionResetError):
-                if address[0].startswith(SCHEME):
-                    raise
-                return _session.get_masters(port), None
-            with response:
+            with connection.getresponse() as response:
                 if response.status != 307:
                     check(response)
                     return json.load(response), address
@@ -155,9 +143,8 @@ class Nodes:
             try:
                 view, http = self._probe(address)
             except (NotFound, json.JSONDecodeError):
-                raise Error(
-                    f"{address_text(address)} is no master that can relay; an "
-                    "older one needs its own port, 7050") from None
+                raise Error(f"{address_text(address)} is no master that can "
+                            "relay") from None
             except (OSError, HTTPException) as error:
                 failures.append(error)
                 continue
@@ -167,7 +154,7 @@ class Nodes:
                 # Some routes need no leader, so the last one is taken anyway.
                 if leader or address == candidates[-1]:
                     self._masters = list(dict.fromkeys([address, *candidates]))
-                    self._is_relayed, self._older = True, None
+                    self._is_relayed = True
                     return self._port(address)
                 failures.append(ConnectionError("it knows no leader"))
                 continue
@@ -178,8 +165,7 @@ class Nodes:
                 self._masters = list(dict.fromkeys(
                     [address, *named, *self._login.masters]))
                 self._is_relayed = False
-                self._older = None if http else self._port(address)
-                return self._port(http or _session.http_port(leader, address))
+                return self._port(http)
             failures.append(ConnectionError("it does not lead"))
         text = "; ".join(f"{address_text(one)}: {why}"
                          for one, why in zip(candidates, failures))

@@ -73,9 +73,10 @@ class Worker:
             if found := self._connect():
                 self._serve(*found)
         except Exception as error:
-            # An agent also answers so for a task that has just ended.
-            is_refused = (isinstance(error, Refused)
-                          and error.status not in (403, 404, 409))
+            # An agent also has these statuses for a task that has just ended.
+            is_refused = isinstance(error, Refused) and (
+                error.status not in (403, 404, 409)
+                or error.fine_code == "unsupported_release")
             self.reason = str(error) or repr(error)
         finally:
             self._end(is_refused)
