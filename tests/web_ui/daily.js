@@ -75,12 +75,6 @@ inBrowser(async ({page, role, see, follow, step}) => {
     assert.strictEqual(await lines("").count(), 4);
     await see("fine", page.locator(".heading"));
   });
-  await step("an older agent shows its files", async () => {
-    await page.route("**/agora/logs", (it) => it.fulfill({status: 404}));
-    await visit("instances", "logs");
-    await see("request 1", role("region", /^Output of web/));
-    await page.unrouteAll();
-  });
   await step("a save keeps a change that the page has not seen", async () => {
     await follow("Edit");
     const text = await editor.inputValue();

@@ -70,6 +70,6 @@ export async function acceptInvitation() {
     const {status, message} = asApiError(thrown);
     throw new Error(status >= 400 && status < 429
       ? `This link is used, expired or incomplete; ask for a new one (${
-        message}).` : `${message}. Open the link again.`);
+        message}).` : `${message}. Open the link again.`, {cause: thrown});
   }
 }

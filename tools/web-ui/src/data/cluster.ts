@@ -64,11 +64,10 @@ export interface Agent extends Usage {
   maintenance: string;
   problem: string;
   lending?: {cpus: number; mem: number; pause: string};
-  /** Older masters omit these four. */
-  architecture?: string;
-  cgroups?: string;
-  features?: string[];
-  missing?: Record<string, string>;
+  architecture: string;
+  cgroups: string;
+  features: string[];
+  missing: Record<string, string>;
   attributes: Record<string, string | number>;
 }
 
@@ -78,8 +77,7 @@ export interface Framework {
   parent_id: string;
   role: string;
   is_tenant: boolean;
-  /** Older masters omit it. */
-  exemptions?: string[];
+  exemptions: string[];
   serves_apps: boolean;
   state: string;
   since: number;
@@ -91,10 +89,10 @@ export interface Framework {
 export interface Task {
   id: string;
   name: string;
-  /** Older masters omit these three. With `run`, `app` is a job. */
-  app?: string;
+  /** With `run`, it is a job. */
+  app: string;
   run?: string;
-  hostname?: string;
+  hostname: string;
   /** What a task of another framework states, in place of `app`. */
   path?: string;
   short_name?: string;

@@ -45,6 +45,7 @@ export function recordedTask(last: HistoryEvent): Task {
   const {name, framework_id, agent_id, executor_id, cpus, mem, gpus} = last;
   const lacksEnd = /ing$|unreachable/.test(last.state);
   return {id: last.task_id, name, framework_id, agent_id, executor_id,
+    app: "", hostname: last.hostname,
     state: `TASK_${lacksEnd ? "UNKNOWN" : last.state.toUpperCase()}`,
     ended: true, launched: Date.parse(last.launched) / 1000,
     updated: lacksEnd ? 0 : Date.parse(last.time) / 1000,

@@ -1,8 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 // The answers of docs/reference/jobs-api.md.
-import {type ApiError, encodePath, get, type Query, send, withQuery}
-  from "./http";
+import {encodePath, get, type Query, send, withQuery} from "./http";
 import {useLive} from "./live";
 import {type Definition, type HealthReport, schedulerTimeoutMs, servicesApi,
   type Source, useGathered} from "./services";
@@ -52,15 +51,14 @@ export interface Step {
   reason?: string;
 }
 
-/** An older scheduler gives only the state and the runs. */
 export interface Workflow {
   state: string;
   runs: Run[];
   reason?: string;
   plannedAt?: string;
-  parameters?: Record<string, string>;
-  steps?: Step[];
-  omittedSteps?: number;
+  parameters: Record<string, string>;
+  steps: Step[];
+  omittedSteps: number;
 }
 
 export interface Backfill {
@@ -87,8 +85,7 @@ export interface Grid {
 
 export interface Job {
   id: string;
-  /** An older scheduler lacks it. */
-  health?: HealthReport;
+  health: HealthReport;
   schedule?: string;
   timezone?: string;
   suspended: boolean;
@@ -102,8 +99,7 @@ export interface Job {
   lastSuccessAt?: string;
   lastRun?: Run;
   recentStates?: string[];
-  /** Lists lack these three. */
-  yaml?: string;
+  /** Lists lack these two. */
   followers?: string[];
   definition?: Definition & {
     description?: string, parameters?: Record<string, string>,
@@ -127,15 +123,9 @@ export function useAnswer<T>(url: string, query: Query = {}) {
   return useLive(withQuery(url, query), () => get<T>(url, query), 2000);
 }
 
-/** An older scheduler refuses `short`, and its text is JSON. */
 export function useJobSource(key: JobKey) {
   const url = jobsUrl("jobs", key);
-  return useLive<Source>(`source${url}`, async () => {
-    const {yaml, definition} = await get<Job>(url, {short: "true"}).catch(
-      (error: ApiError) =>
-        error.status === 400 ? get<Job>(url) : Promise.reject(error));
-    return {yaml: yaml ?? JSON.stringify(definition, null, 2)};
-  });
+  return useLive(`source${url}`, () => get<Source>(url, {short: "true"}));
 }
 
 /** The first page of one scheduler's jobs. */
@@ -152,9 +142,7 @@ export function useJobs(
     = {prefix: search.startsWith("/") ? search : "", failing, unhealthy, limit};
   return useGathered(only, (framework) =>
     get<JobList>(jobsUrl("jobs", {framework, id: ""}), query,
-      schedulerTimeoutMs).then((list) => [{...list, framework}],
-      // An older scheduler has no jobs.
-      (error: ApiError) => error.status === 404 ? [] : Promise.reject(error)),
+      schedulerTimeoutMs).then((list) => [{...list, framework}]),
   JSON.stringify(query));
 }
 

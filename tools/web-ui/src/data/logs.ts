@@ -41,9 +41,9 @@ const retryMs = 10_000;
 export class LogFeed {
   lines: {key: number, name: string, time: number, stream: string,
     text: string}[] = [];
-  /** By task. `lacksRoute`: its agent or the leader is of an older release. */
+  /** By task. */
   readonly states = new Map<string, {cursor?: string, done?: boolean,
-    more?: boolean, error?: string, retryAt?: number, lacksRoute?: boolean}>();
+    more?: boolean, error?: string, retryAt?: number}>();
   private count = 0;
 
   constructor(private readonly filter: {grep?: string, stream?: string}) {}
@@ -70,8 +70,8 @@ export class LogFeed {
       const {status, message} = asApiError(thrown);
       for (const {id} of tasks) {
         this.states.set(id, {cursor: this.states.get(id)?.cursor,
-          error: status ? message : "No answer", retryAt: Date.now() + retryMs,
-          lacksRoute: status === 404 || status === 405});
+          error: status ? message : "No answer",
+          retryAt: Date.now() + retryMs});
       }
     }
   }

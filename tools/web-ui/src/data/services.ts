@@ -66,7 +66,7 @@ interface App {
   labels: Record<string, string>;
   networks?: {mode: string}[];
   healthChecks?: {protocol: string, portIndex?: number}[];
-  health?: HealthReport;
+  health: HealthReport;
   lastTaskFailure?: Service["failure"];
   tasksRunning: number;
   tasks?: {
@@ -80,7 +80,7 @@ interface App {
 interface Pod {
   id: string;
   urls?: string[];
-  health?: HealthReport;
+  health: HealthReport;
   spec: {
     version: string, labels?: Record<string, string>,
     scaling: {instances: number},
@@ -118,9 +118,6 @@ function ownAddresses(addresses: string[] = []): string {
   return addresses.length ? ` (${addresses.join(", ")})` : "";
 }
 
-const unreported = {state: "unknown", restarts: 0,
-  reason: "Its scheduler is of an older release."};
-
 /**
  * Labels are users' text, so only plain host names become links.
  * @param served The scheduler's `urls`, which know ports and certificates.
@@ -151,12 +148,12 @@ function urlsOf({labels, healthChecks, tasks, urls}: App): string[] {
 }
 
 function fromApp(framework: string, app: App): Service {
-  const wanted = app.health?.asleep ? 0
+  const wanted = app.health.asleep ? 0
     : app.instances && (app.matchingAgents ?? app.instances);
   const isNamed = app.networks?.[0]?.mode === "container";
   return {
     framework, kind: "app", id: String(app.id), wanted,
-    health: app.health ?? unreported, failure: app.lastTaskFailure,
+    health: app.health, failure: app.lastTaskFailure,
     running: app.tasksRunning, cpus: Number(app.cpus), mem: Number(app.mem),
     version: app.version, labels: app.labels ?? {}, hasBackup: !!app.backup,
     command: app.cmd || (app.args?.join(" ") ?? ""),
@@ -179,7 +176,7 @@ function fromPod(framework: string, pod: Pod): Service {
     containers.reduce((all, one) => all + Number(one.resources[name]), 0);
   return {
     framework, kind: "pod", id: String(pod.id), wanted: scaling.instances,
-    health: pod.health ?? unreported,
+    health: pod.health,
     running: pod.instances.filter((one) => one.status === "STABLE").length,
     cpus: sum("cpus"), mem: sum("mem"), version, labels,
     command: containers.map((one) => one.name).join(", "),
@@ -227,20 +224,13 @@ export async function loadDefinition(key: ServiceKey, version: string) {
 
 export interface Source {
   yaml: string;
-  /** An older scheduler has none, and its text is JSON with all defaults. */
+  /** Jobs and new definitions have none. */
   revision?: string;
 }
 
 export function useSource(key: ServiceKey) {
   const url = routeUrl(key, "definitions");
-  return useLive<Source>(url, () => get<Source>(url, {short: "true"})
-    .catch(async (thrown) => {
-      if (asApiError(thrown).status !== 404) {
-        throw thrown;
-      }
-      const found = await loadDefinition(key, (await loadService(key)).version);
-      return {yaml: JSON.stringify(found, null, 2)};
-    }));
+  return useLive(url, () => get<Source>(url, {short: "true"}));
 }
 
 const schedulersLimit = 100;

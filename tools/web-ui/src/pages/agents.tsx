@@ -167,8 +167,8 @@ export function AgentPage() {
         "Attributes": <Pairs of={found.attributes}/>,
         "Architecture": found.architecture || "–",
         "Cgroups": found.cgroups || "–",
-        "Features": found.features?.join(", ") || "–",
-        "Lacks": <Pairs of={found.missing ?? {}}/>,
+        "Features": found.features.join(", ") || "–",
+        "Lacks": <Pairs of={found.missing}/>,
         "Software": found.software,
         "Id": <code>{id}</code>,
       }}/></Card>

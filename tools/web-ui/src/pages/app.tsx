@@ -155,7 +155,7 @@ function DefinitionText({app}: {app: Service}) {
 function AppShell({app}: {app: Service}) {
   const running = app.instances.filter(({state}) => /runn|health/.test(state));
   // A new instance must not take the place of one with an open shell.
-  const first = useRef<string>();
+  const first = useRef<string | undefined>(undefined);
   const chosen = running.find(({task}) =>
     task === (parameter("task") || first.current)) ?? running[0];
   first.current = chosen?.task;
@@ -211,7 +211,7 @@ export function AppPage() {
           {app.failure.message} ({ago(app.failure.timestamp)})
         </a>,
         "Each instance": amounts({cpus: app.cpus, mem: app.mem}),
-        "Advice": usage.data?.size?.join(" "),
+        "Advice": usage.data?.size.join(" "),
         "Version": dateTime(app.version),
         "Image": app.image,
         "Labels": labels.length && <Pairs of={Object.fromEntries(labels)}/>,

@@ -23,12 +23,11 @@ interface Running {
   errors: number;
   stableRequests: number;
   stableErrors: number;
-  // An older scheduler sends none of these five.
-  clientErrors?: number;
-  stableClientErrors?: number;
-  latencyMs?: number | null;
-  stableLatencyMs?: number | null;
-  check?: {job: string, passed: boolean} | null;
+  clientErrors: number;
+  stableClientErrors: number;
+  latencyMs: number | null;
+  stableLatencyMs: number | null;
+  check: {job: string, passed: boolean} | null;
   message: string;
 }
 
@@ -76,7 +75,7 @@ export function Canary({app, canary, last, children}:
   }
   const {check} = canary;
   const figures = (instances: number, errors: number, requests: number,
-    clientErrors?: number, latencyMs?: number | null) =>
+    clientErrors: number, latencyMs: number | null) =>
     counted(instances, "instance") + (canary.judgedBy !== "requests" ? ""
       : `; ${number(errors)} of ${counted(requests, "request")} failed`
         + (clientErrors ? `; ${number(clientErrors)} got a 4xx status` : "")

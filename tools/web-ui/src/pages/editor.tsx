@@ -7,7 +7,7 @@ import {useOnce, useSettled} from "../data/live";
 import {type Definition, routeUrl, type ServiceKey, servicesApi, serviceUrl,
   type Source, useSource} from "../data/services";
 import {ChangeForm} from "../parts/action";
-import {type Change, Changes, Diff} from "../parts/diff";
+import {type Change, Changes} from "../parts/diff";
 import {maskText, useValues, Values} from "../parts/values";
 import {Card, Choice, Empty, Heading, Lines, Loaded, Warnings}
   from "../parts/widgets";
@@ -52,7 +52,7 @@ function submit(key: ServiceKey, text: string, flags: Query) {
     .then((response) => ({response, target}));
 }
 
-/** An older scheduler names none, and none keeps a user from deploying. */
+/** Obstacles are advice, so a failure to get them must not block a deploy. */
 async function obstaclesOf(key: ServiceKey, plan: unknown): Promise<string[]> {
   try {
     const response = await send("POST",
@@ -70,16 +70,13 @@ async function dryRun(key: ServiceKey, text: string, revision?: string) {
   const {response}
     = await submit(key, text, {revision, dryRun: "true", embed: "agora"});
   const plan: unknown = await response.json();
-  const {steps, changes, definition: stored} = plan as {
-    changes?: Change[],
-    definition?: Definition,
+  const {steps, changes} = plan as {
+    changes: Change[],
     steps: {actions: {action: string, app?: string, pod?: string}[]}[],
   };
-  // Older schedulers do not say what they would store, or what changes.
-  const definition = stored ?? asPlainJson(text);
   const warnings = response.headers.get("Agora-Warning");
   return {
-    changes, definition,
+    changes,
     warnings: [...warnings ? [warnings] : [], ...await obstaclesOf(key, plan)],
     steps: steps.flatMap((step) => step.actions).map((one) =>
       `${one.action.replace(/Application|Pod/, "")} ${one.app ?? one.pod}`),
@@ -89,8 +86,7 @@ async function dryRun(key: ServiceKey, text: string, revision?: string) {
 /** What the editor needs to know of apps, or of jobs. */
 export interface Editable {
   dryRun: (key: ServiceKey, text: string, revision?: string) => Promise<{
-    changes?: Change[], definition?: Definition, warnings: string[],
-    steps: string[],
+    changes: Change[], warnings: string[], steps: string[],
   }>;
   /** Resolves to the link of the next page. */
   save: (key: ServiceKey, text: string, flags: Query, changes: Change[]) =>
@@ -150,15 +146,14 @@ export function Form({of, kind, current}: {
             Keep my text
           </button>
         </p>}
-        <Loaded live={check}>{({steps, warnings, changes, definition}) => <>
+        <Loaded live={check}>{({steps, warnings, changes}) => <>
           <Warnings of={warnings}/>
           <div class="padded">
             <strong>The definition is valid.</strong> {steps.length
               ? "Deploying it takes these steps:" : "It changes nothing."}
             <Lines of={steps}/>
           </div>
-          {changes ? <Changes of={changes}/> : of.id && steps.length > 0
-            && <Diff from={asPlainJson(current.yaml)} to={definition}/>}
+          <Changes of={changes}/>
         </>}</Loaded>
       </Card>
     </div>

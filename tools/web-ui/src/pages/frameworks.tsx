@@ -61,7 +61,7 @@ export function FrameworkTable({all, roles = [], search = "", empty}: {
       {name: "Name", width: 28, cell: (one) => <Indented depth={one.depth}>
         <a href={link("framework", {id: one.id})}>{one.name}</a>
         {one.is_tenant && <span class="muted">
-          {one.exemptions?.length ? " tenant, not confined" : " tenant"}
+          {one.exemptions.length ? " tenant, not confined" : " tenant"}
         </span>}
       </Indented>},
       {name: "State", width: 14, cell: (one) => <Badge state={one.state}/>},
@@ -127,7 +127,7 @@ export function FrameworkPage() {
         && <a class="button" href={link("apps", {framework: id})}>Its apps</a>}
     </Heading>
     {found && <>
-      <Warnings of={found.exemptions?.length
+      <Warnings of={found.exemptions.length
         ? ["Its task policy exempts it from confinement: "
           + `${found.exemptions.join(", ")}.`] : []}/>
       <Card><Facts of={{

@@ -115,7 +115,7 @@ export function JobPage() {
     </Heading>
     <Loaded live={live}>{(job) => <>
       <Card><Facts of={{
-        "Health": job.health && <>
+        "Health": <>
           <Health health={job.health}/> {job.health.reason}
         </>,
         "Starts": triggerOf(job) + (job.suspended ? " (suspended)" : ""),

@@ -21,7 +21,7 @@ async function putJobs({framework}: ServiceKey, text: string, dryRun = "") {
     withQuery(jobsUrl("jobs", {framework, id: ""}), {dryRun}), text);
   const warning = response.headers.get("Agora-Warning");
   return {warnings: warning ? [warning] : [], ...await response.json() as {
-    jobs: {id: string, action: string}[], changes?: Change[],
+    jobs: {id: string, action: string}[], changes: Change[],
   }};
 }
 

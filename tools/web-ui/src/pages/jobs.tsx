@@ -35,8 +35,8 @@ export function JobTable({all, search, empty}: {
         </>},
       {name: "State", order: jobState,
         cell: (job) => <Badge state={jobState(job)}/>},
-      {name: "Health", width: 17, order: (job) => job.health?.state ?? "",
-        cell: ({health}) => health && <Health health={health}/>},
+      {name: "Health", width: 17, order: (job) => job.health.state,
+        cell: ({health}) => <Health health={health}/>},
       {name: "Starts", width: 15, text: triggerOf},
       {name: "Next", order: (job) => job.nextTimes?.[0] ?? "never",
         cell: ({nextTimes: [next] = [], timezone = "UTC"}: Job) =>

@@ -21,8 +21,8 @@ interface Traffic {
 }
 
 export interface Usage {
-  /** Sentences on an advised size. Older schedulers lack it. */
-  size?: string[];
+  /** Sentences on an advised size. */
+  size: string[];
   autoscale: {reasons: string[]} | null;
   history: {at: number, wanted: number, instances: number, measured: number,
     cpus: number | null, mem: number | null}[];

@@ -9,7 +9,7 @@ import type {ServiceKey} from "../data/services";
 import {dateTime, number, shortName} from "../format";
 import {Card, Choice, Empty, Filter, Loaded, Warnings} from "../parts/widgets";
 import {parameter, setParameters} from "../route";
-import {Download, FileLogs, LogBox} from "./sandbox";
+import {Download, LogBox} from "./sandbox";
 
 const tasksLimit = 50;
 const recentSeconds = 600;
@@ -34,38 +34,33 @@ export function Logs({tasks, title, choice}: {
     return feed.lines;
   }, 500);
   const states = shown.map((task) => ({task, ...feed.states.get(task.id)}));
-  const older = states.filter((one) => one.lacksRoute);
-  const fallback = older[0] && <FileLogs key={older[0].task.id} choice={choice}
-    task={older[0].task} title={`Output of ${shortName(older[0].task.id)}`}/>;
   const isBehind = states.some((one) => one.more);
-  return fallback && older.length === shown.length ? fallback
-    : <Card title={title} tools={<>
-      <Filter label="Search the log"/>{choice}
-      <Choice name="stream" label="Stream" options={[["", "Both streams"],
-        ["stdout", "stdout"], ["stderr", "stderr"]]}/>
-      <label><input type="checkbox" checked={follows} onChange={() =>
-        setParameters({paused: follows ? "true" : ""})}/> Follow</label>
-      {tasks.length === 1 && tasks[0]
-        && <Download task={tasks[0]} file={stream || "stdout"}/>}
-      <span class="muted">{isBehind ? "Reading…" : feed.lines.length
-        === linesLimit && `The last ${number(linesLimit)} lines`}</span>
-    </>}>
-      <Warnings of={states.filter((one) => one.error).map((one) =>
-        `${shortName(one.task.id)}: ${one.lacksRoute
-          ? "its agent cannot merge logs; choose it above." : one.error}`)}/>
-      <Warnings of={tasks.length > tasksLimit
-        ? [`Only ${tasksLimit} tasks are read; see “agora logs”.`] : []}/>
-      <Loaded live={live}>{(lines) => lines.length
-        ? <LogBox content={lines}>{lines.map((line) =>
-          <div key={line.key} class={line.stream}>
-            <time>{dateTime(line.time).slice(5)} {
-              choice && <b>{line.name} </b>}</time>
-            <span title={line.stream}>{line.text}</span>
-          </div>)}</LogBox>
-        : <Empty>{!tasks.length ? "There is no such instance."
-          : search ? "No line matches." : "No output so far."}</Empty>
-      }</Loaded>
-    </Card>;
+  return <Card title={title} tools={<>
+    <Filter label="Search the log"/>{choice}
+    <Choice name="stream" label="Stream" options={[["", "Both streams"],
+      ["stdout", "stdout"], ["stderr", "stderr"]]}/>
+    <label><input type="checkbox" checked={follows} onChange={() =>
+      setParameters({paused: follows ? "true" : ""})}/> Follow</label>
+    {tasks.length === 1 && tasks[0]
+      && <Download task={tasks[0]} file={stream || "stdout"}/>}
+    <span class="muted">{isBehind ? "Reading…" : feed.lines.length
+      === linesLimit && `The last ${number(linesLimit)} lines`}</span>
+  </>}>
+    <Warnings of={states.filter((one) => one.error).map((one) =>
+      `${shortName(one.task.id)}: ${one.error}`)}/>
+    <Warnings of={tasks.length > tasksLimit
+      ? [`Only ${tasksLimit} tasks are read; see “agora logs”.`] : []}/>
+    <Loaded live={live}>{(lines) => lines.length
+      ? <LogBox content={lines}>{lines.map((line) =>
+        <div key={line.key} class={line.stream}>
+          <time>{dateTime(line.time).slice(5)} {
+            choice && <b>{line.name} </b>}</time>
+          <span title={line.stream}>{line.text}</span>
+        </div>)}</LogBox>
+      : <Empty>{!tasks.length ? "There is no such instance."
+        : search ? "No line matches." : "No output so far."}</Empty>
+    }</Loaded>
+  </Card>;
 }
 
 function InstanceLogs({tasks}: {tasks: Task[]}) {
@@ -87,11 +82,8 @@ function InstanceLogs({tasks}: {tasks: Task[]}) {
 }
 
 export function AppLogs({app}: {app: ServiceKey}) {
-  // An older leader ignores `app`.
-  const prefix = `${app.id.slice(1).replaceAll("/", "_")}.instance-`;
   return <Loaded live={useTasks(
     {framework_id: app.framework, app: app.id, active_first: "true"})}>
-    {({tasks}) =>
-      <InstanceLogs tasks={tasks.filter(({id}) => id.startsWith(prefix))}/>}
+    {({tasks}) => <InstanceLogs tasks={tasks}/>}
   </Loaded>;
 }

@@ -24,9 +24,9 @@ function Actions({framework, run, workflow}: {
     location.hash = link("run", {framework, id});
   };
   return <>
-    {(workflow?.steps ? workflow.state === "RUNNING" : !run.endedAt)
+    {(workflow ? workflow.state === "RUNNING" : !run.endedAt)
       && <Action label="Stop" title="Stop this workflow?" danger change={() =>
-        send("POST", `${url}${workflow?.steps ? "/workflow" : ""}/kill`)}>
+        send("POST", `${url}${workflow ? "/workflow" : ""}/kill`)}>
         <p>This kills the tasks of all its steps. No further step starts.</p>
       </Action>}
     {run.endedAt && run.state !== "SUCCEEDED" && run.cause !== "UNNEEDED"
@@ -40,7 +40,7 @@ function Actions({framework, run, workflow}: {
 function WorkflowCard({framework, workflow}: {
   framework: string, workflow: Workflow,
 }) {
-  const {runs, steps = [], plannedAt, parameters, omittedSteps} = workflow;
+  const {runs, steps, plannedAt, parameters, omittedSteps} = workflow;
   const byId = new Map(runs.map((run) => [run.id, run]));
   // A step's run says more, while the history has it.
   const rows = steps.map((step) => ({...step, live: byId.get(step.run ?? "")}));
@@ -50,7 +50,7 @@ function WorkflowCard({framework, workflow}: {
         "Verdict": <Badge state={runState(workflow.state)}/>,
         "Reason": workflow.reason,
         "Planned": plannedAt && dateTime(plannedAt),
-        "Parameters": parameters && Object.keys(parameters).length > 0
+        "Parameters": Object.keys(parameters).length > 0
           && <Pairs of={parameters}/>,
         "Steps not shown": omittedSteps && number(omittedSteps),
       }}/>

@@ -8,7 +8,7 @@ import {useLive} from "../data/live";
 import {askSandbox, type Sandbox} from "../data/logs";
 import {ago, bytes, withoutEscapes} from "../format";
 import {Table} from "../parts/table";
-import {Card, Choice, Empty, Failure, Loaded} from "../parts/widgets";
+import {Card, Empty, Failure, Loaded} from "../parts/widgets";
 import {linkWith, parameter} from "../route";
 
 /** How much of a file's end is shown. */
@@ -81,19 +81,6 @@ export function Download({task, file}: {task: Sandbox, file: string}) {
     </button>
     {error && <Failure error={error}/>}
   </>;
-}
-
-/** For an older agent, which serves only files. */
-export function FileLogs({task, title, choice}: {
-  task: Sandbox, title: string, choice: Children,
-}) {
-  const file = parameter("file") || "stdout";
-  return <Card title={title} tools={<>
-    {choice}
-    <Choice name="file" label="Stream"
-      options={[["stdout", "stdout"], ["stderr", "stderr"]]}/>
-    <Download task={task} file={file}/>
-  </>}><Tail key={file} task={task} file={file}/></Card>;
 }
 
 function Directory({task, path}: {task: Sandbox, path: string}) {

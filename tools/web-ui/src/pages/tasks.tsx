@@ -33,9 +33,9 @@ export function TaskTable({tasks, empty}: {tasks: Task[], empty: string}) {
       </a>},
     {name: "State", width: 11, order: taskState,
       cell: (task) => <Badge state={taskState(task)}/>},
-    {name: "App or job", order: (task) => task.path ?? task.app ?? "",
+    {name: "App or job", order: (task) => task.path ?? task.app,
       cell: (task) => <Owner task={task}/>},
-    {name: "Machine", order: (task) => task.hostname ?? "", cell: (task) =>
+    {name: "Machine", order: (task) => task.hostname, cell: (task) =>
       <Machine id={task.agent_id} address={task.hostname}/>},
     {name: "Framework", text: (task) => nameOf(task.framework_id)},
     {name: "Resources", width: 20, text: (task) => amounts(task.resources)},

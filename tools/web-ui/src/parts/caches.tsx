@@ -10,8 +10,7 @@ import {Card, Facts} from "./widgets";
 function CacheSizes({id}: {id: string}) {
   const {data} = useLive(id, () => get<Record<string, number>>(
     `/agora/agent/${encodeURIComponent(id)}/metrics/snapshot`), 10_000);
-  // An older agent does not measure them.
-  if (!data || !("slave/cache_images_bytes" in data)) {
+  if (!data) {
     return null;
   }
   const size = (cache: string, thing: string) =>

@@ -41,7 +41,7 @@ export function Chart(
     lines?: uPlot.Series[], span?: number,
   }) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(null);
   useEffect(() => {
     const target = box.current as HTMLDivElement;
     const clock = (at: number) =>

@@ -51,14 +51,18 @@ export function JobGraph({framework, jobs, current}: {
     return <path d={`M${from.x + width} ${start}${detour}H${to.x - gap}C${
       bend} ${start + drop} ${bend} ${end} ${to.x} ${end}m-6 -4l6 4l-6 4`}/>;
   };
+  const boxOf = ({id}: Job) => {
+    const {x = 0, y = 0} = places.get(id) ?? {};
+    return {width: `${width}px`, height: `${height}px`, left: `${x}px`,
+      top: `${y}px`};
+  };
   return <div class="graph" ref={view}><div>
     <svg width={extent("x") + width} height={extent("y") + height} aria-hidden>
       {jobs.map(({id, after}) => after?.map((parent) => edge(parent, id)))}
     </svg>
     {jobs.map((job) => <a href={link("job", {framework, id: job.id})}
       class={toneOf(jobState(job))} aria-current={job.id === current}
-      title={job.id} style={{width, height, left: places.get(job.id)?.x,
-        top: places.get(job.id)?.y}}>
+      title={job.id} style={boxOf(job)}>
       {job.id} <small>{jobState(job)}</small>
     </a>)}
   </div></div>;
