@@ -8,7 +8,7 @@ import threading
 import time
 
 from cluster import SECURE_ADDRESSES, eventually
-from workload import INSTALLED, LIBMESOS, SHORT_LIVED_JVM, SOURCES
+from workload import INSTALLED, JAVA_HOME, LIBMESOS, SHORT_LIVED_JVM, SOURCES
 
 COARSE = {}
 FINE = {"spark.mesos.coarse": "false"}
@@ -17,6 +17,7 @@ EXECUTOR_MEM = 512 + 384
 TIMEOUT = 300
 
 ENVIRONMENT = {
+    "JAVA_HOME": JAVA_HOME,
     "MESOS_NATIVE_JAVA_LIBRARY": str(LIBMESOS),
     "PYSPARK_PYTHON": "/usr/bin/python3",
     "SPARK_HOME": str(INSTALLED / "spark"),
@@ -26,6 +27,7 @@ SETTINGS = {
     "spark.driver.extraJavaOptions": " ".join(SHORT_LIVED_JVM),
     "spark.executor.extraJavaOptions": " ".join(SHORT_LIVED_JVM),
     "spark.executor.memory": "512m",
+    "spark.executorEnv.JAVA_HOME": JAVA_HOME,
     "spark.executorEnv.SPARK_LOCAL_IP": "127.0.0.1",
     # A killed executor's shuffle output does not come back.
     "spark.shuffle.io.maxRetries": "0",

@@ -10,6 +10,10 @@ from cluster import BIN
 SOURCES = pathlib.Path(__file__).resolve().parent
 INSTALLED = SOURCES.parents[1] / "build" / "workloads"
 LIBMESOS = BIN.parent / "lib" / "libmesos.so"
+# The system's JVM, as in the examples. A task's PATH begins with /usr/local,
+# whose `java` may be too new: Hadoop's client, and so Spark 3, fails on 24.
+JAVA_HOME = "/usr"
+JAVA = f"{JAVA_HOME}/bin/java"
 # These JVMs end before the optimizing compiler would pay off.
 SHORT_LIVED_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 

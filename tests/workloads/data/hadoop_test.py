@@ -11,7 +11,7 @@ import unittest
 
 from cluster import eventually, request
 from data.platform import TIMEOUT, Platform
-from workload import INSTALLED, SHORT_LIVED_JVM, kill_processes
+from workload import INSTALLED, JAVA, SHORT_LIVED_JVM, kill_processes
 
 CLONE_NEWNET = 0x40000000
 CLASSPATH = f"{INSTALLED}/hadoop/lib/*"
@@ -78,7 +78,7 @@ class Hadoop(unittest.TestCase):
     def run_tool(self, main, *arguments):
         (self.platform.directory / "core-site.xml").write_text(xml({}))
         done = subprocess.run(
-            ["java", *JVM_FLAGS.split(), "-cp", f".:{CLASSPATH}",
+            [JAVA, *JVM_FLAGS.split(), "-cp", f".:{CLASSPATH}",
              f"org.apache.hadoop.{main}",
              *(f"-D{key}={value}" for key, value in self.settings.items()),
              *arguments], capture_output=True, timeout=TIMEOUT,

@@ -10,7 +10,7 @@ import unittest
 
 from cluster import eventually
 from data.platform import Platform
-from workload import INSTALLED, SHORT_LIVED_JVM, kill_processes
+from workload import INSTALLED, JAVA, SHORT_LIVED_JVM, kill_processes
 
 CLIENT = INSTALLED / "kafka/client/usr/lib"
 ctypes.CDLL(next(CLIENT.glob("*/librdkafka.so.1")))
@@ -148,8 +148,9 @@ class Kafka(unittest.TestCase):
 
     def test_explains_missing_java(self):
         with Platform() as platform:
-            self.assert_explains(platform, {"env:": "env:\n  PATH: /missing"},
-                                 "java: not found")
+            self.assert_explains(
+                platform, {JAVA: "java", "env:": "env:\n  PATH: /missing"},
+                "java: not found")
 
     def test_explains_too_little_memory(self):
         with Platform() as platform:

@@ -6,7 +6,7 @@ import time
 
 from cluster import eventually, request
 from data.platform import EXAMPLES, TIMEOUT, Platform
-from workload import LIBMESOS, SHORT_LIVED_JVM
+from workload import JAVA_HOME, LIBMESOS, SHORT_LIVED_JVM
 
 TENANT = "shop"
 WEB = {"term": {"app": "/logs/web"}}
@@ -26,8 +26,11 @@ class LogPipeline(Platform):
             'SECOND: "10"': f'SECOND: "{lines_per_second}"',
             "/opt/jobs": str(EXAMPLES),
             "/usr/local/lib/libmesos.so": str(LIBMESOS),
-            "spark.ui.enabled": "spark.executorEnv.SPARK_LOCAL_IP 127.0.0.1\n"
-                                "          spark.ui.enabled"})
+            "SPARK_HOME:": f"JAVA_HOME: {JAVA_HOME}\n      SPARK_HOME:",
+            "spark.ui.enabled": "\n          ".join([
+                "spark.executorEnv.SPARK_LOCAL_IP 127.0.0.1",
+                f"spark.executorEnv.JAVA_HOME {JAVA_HOME}",
+                "spark.ui.enabled"])})
         self.app("deploy", definition, "--wait", f"--wait-timeout={TIMEOUT}s")
         (search,) = self.instances("search")
         self.index = f"{search['host']}:{search['ports'][0]}"

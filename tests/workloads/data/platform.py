@@ -5,7 +5,7 @@ import json
 import random
 
 from cluster import Cluster, eventually, request
-from workload import INSTALLED, SOURCES
+from workload import INSTALLED, JAVA, SOURCES
 
 EXAMPLES = SOURCES.parents[1] / "docs" / "examples" / "data"
 PORTS_PER_AGENT = 100
@@ -42,7 +42,7 @@ class Platform(Cluster):
 
     def example(self, name, replacements=None):
         """A copy of an example that finds its programs, with texts replaced."""
-        text = (EXAMPLES / name).read_text()
+        text = (EXAMPLES / name).read_text().replace("java -X", f"{JAVA} -X")
         for old, new in (replacements or {}).items():
             assert old in text, f"{name} has no {old!r}"
             text = text.replace(old, new)
