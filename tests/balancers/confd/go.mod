@@ -4,7 +4,7 @@
 // confd has no go.mod. The first group is close to its Gopkg.lock.
 module confd
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/BurntSushi/toml v0.3.0
