@@ -29,8 +29,7 @@ void add_finding(Diagnosis& to, Finding::Severity severity,
 void add_unchecked(Diagnosis& to, const std::string& subject,
                    const std::string& why) {
   add_finding(to, Finding::UNCHECKED, "survey", subject, why,
-              "Run `agora doctor` again once it answers. An older release must "
-              "be upgraded first.");
+              "Run `agora doctor` again once it answers.");
 }
 
 void rank_findings(Diagnosis& diagnosis, size_t limit) {

@@ -85,9 +85,8 @@ void examine_https(const survey& from, Diagnosis& out) {
   ToolRequest request;
   request.set_https(question.SerializeAsString());
   auto answer = from.ask(std::move(request));
-  // A leader of an older release refuses, and has no such certificates.
-  if (!answer && code_of(answer.error()) != errc::invalid_argument
-      && code_of(answer.error()) != errc::permission_denied)
+  // Only an administrator may list them.
+  if (!answer && code_of(answer.error()) != errc::permission_denied)
     add_unchecked(out, "certificates of apps", text_of(answer.error()));
   https::Response list;
   if (!answer || !list.ParseFromString(answer->https()))
@@ -100,7 +99,7 @@ void examine_https(const survey& from, Diagnosis& out) {
     add_finding(
       out, Finding::WARNING, "https", "name " + name.host(), name.problem(),
       list.enabled()
-        ? "Upgrade the balancers; they need --master, --haproxy and "
+        ? "The balancers need --master, --haproxy and "
           "--https-listen. Or run `agora name clear`."
         : "Run `agora certificate configure`, or `agora name clear`.");
   for (const auto& one : list.certificates()) {
@@ -123,11 +122,9 @@ void survey_network(const survey& from, Diagnosis& out) {
   ToolRequest request;
   request.set_get_network("");
   auto answer = from.ask(std::move(request));
-  // A leader of an older release refuses, and has no such network.
-  if (!answer && code_of(answer.error()) != errc::invalid_argument
-      && code_of(answer.error()) != errc::permission_denied)
-    add_unchecked(out, "cluster network", text_of(answer.error()));
-  if (network::Overview seen; answer && seen.ParseFromString(answer->network()))
+  if (!answer)
+    return add_unchecked(out, "cluster network", text_of(answer.error()));
+  if (network::Overview seen; seen.ParseFromString(answer->network()))
     examine_network(seen, out);
 }
 
@@ -145,15 +142,19 @@ void survey_tasks(const survey& from, Diagnosis& out) {
 }
 
 void examine_channels(const survey& from, Diagnosis& out) {
-  // A leader of an older release refuses, and has no channels.
-  if (auto list = notify::ask(from, notify::Request::LIST))
-    for (const auto& one : list->channels())
-      if (one.progress().has_error())
-        add_finding(out, Finding::WARNING, "notify",
-                    "channel " + one.name()
-                      + (one.tenant().empty() ? "" : " of " + one.tenant()),
-                    "cannot deliver: " + one.progress().error(),
-                    "Remove the cause, and run `agora notify test`.");
+  auto list = notify::ask(from, notify::Request::LIST);
+  // A tenant's token may not list the channels of the whole cluster.
+  if (!list && code_of(list.error()) != errc::permission_denied)
+    add_unchecked(out, "notifications", text_of(list.error()));
+  if (!list)
+    return;
+  for (const auto& one : list->channels())
+    if (one.progress().has_error())
+      add_finding(out, Finding::WARNING, "notify",
+                  "channel " + one.name()
+                    + (one.tenant().empty() ? "" : " of " + one.tenant()),
+                  "cannot deliver: " + one.progress().error(),
+                  "Remove the cause, and run `agora notify test`.");
 }
 
 } // namespace

@@ -63,8 +63,7 @@ void examine_jobs(const scheduler_survey& from,
         break;
       page = from.get(*framework, path + "&after=" + percent_encode(next));
     }
-    // A release without jobs has none that fail.
-    if (!page && code_of(page.error()) != errc::not_found)
+    if (!page)
       add_unchecked(found, "jobs of " + subject_of(*framework),
                     text_of(page.error()));
     take(*framework, found);
@@ -90,8 +89,7 @@ void examine_planned_backups(const scheduler_survey& from,
     Diagnosis found;
     if (body)
       examine_backups(*list, (*body)["users"].items(), now_ms, found);
-    // An older release has no backups of volumes.
-    else if (code_of(body.error()) != errc::not_found)
+    else
       add_unchecked(found, "volumes of " + subject_of(*framework),
                     text_of(body.error()));
     for (auto& one : *found.mutable_findings())
@@ -144,10 +142,7 @@ scheduler_survey::examine(const session::FrameworkList& all,
     if (auto bad = body ? from_json(to_json(*body), theirs, {diagnosis_bytes})
                         : body.error()) {
       theirs.Clear();
-      add_unchecked(found, "apps" + owner,
-                    code_of(bad) == errc::not_found
-                      ? "its scheduler is of an older release"
-                      : text_of(bad));
+      add_unchecked(found, "apps" + owner, text_of(bad));
     } else {
       *reachable.add_frameworks() = *framework;
     }

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::chrono::seconds enabled_interval{1};
 constexpr std::chrono::seconds disabled_interval{3};
-/// A leader of an older release refuses the request, and audits each refusal.
+/// The leader audits each refusal, such as that of a revoked token.
 constexpr std::chrono::seconds refused_interval{60};
 constexpr std::chrono::milliseconds answer_poll_interval{200};
 

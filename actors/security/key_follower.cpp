@@ -30,8 +30,6 @@ status key_follower::take_answer(certificate_keeper& keeper) {
   }
   const auto& update = answer->token().keys();
   is_rotating_ = update.is_rotating();
-  if (!update.has_ca())
-    return {}; // The leader is of an older release.
   if (master_) {
     master_->take(update);
     return {};

@@ -164,10 +164,6 @@ result<std::shared_ptr<oidc::provider_client>> sso_api::provider() {
   session::ToolRequest request;
   request.mutable_get_sso_client();
   auto got = ask_leader(std::move(request));
-  // An older leader denies the requests that it does not know.
-  if (got ? got->access().records().empty() : is_access_refusal(got.error()))
-    return fail(errc::not_found,
-                "single sign-on begins when every master is upgraded");
   if (!got)
     return got.error();
   const auto& settings = got->access().records(0).sso_provider();

@@ -214,14 +214,6 @@ void tag_to_wire(const resource_tag& tag, bool old_format, v1::Resource& to) {
   }
 }
 
-bool has_tag_fields(
-  const google::protobuf::RepeatedPtrField<v1::Resource>& list) {
-  return std::any_of(list.begin(), list.end(), [](const v1::Resource& one) {
-    return one.role() != "*" || one.has_reservation()
-           || !one.reservations().empty() || one.has_disk() || one.has_shared();
-  });
-}
-
 #pragma GCC diagnostic pop
 
 result<disk_source> make_disk_source(disk_source::kind type,

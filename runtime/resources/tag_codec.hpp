@@ -40,8 +40,4 @@ volumes_in(const google::protobuf::RepeatedPtrField<v1::Resource>& list);
 /// "root", or a valid resource's disk source as text.
 std::string disk_name_of(const v1::Resource& disk);
 
-/// Whether any element has a field that cluster versions before 6 refuse.
-bool has_tag_fields(
-  const google::protobuf::RepeatedPtrField<v1::Resource>& list);
-
 } // namespace agora

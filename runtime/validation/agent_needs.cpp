@@ -3,9 +3,7 @@
 #include "runtime/validation/agent_needs.hpp"
 
 #include "runtime/base/architecture.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/network/network_keys.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "runtime/validation/volume_drivers.hpp"
@@ -28,8 +26,6 @@ void agent_needs::add_container(const v1::ContainerInfo& container) {
     features.insert("bridge");
   for (auto& name : network_names(container))
     networks.insert(std::move(name));
-  if (container.has_docker_rules())
-    features.insert(docker_rules_feature);
   if (container.has_csi_driver())
     features.insert(volume_drivers_feature);
   for (const auto& mount : container.volumes())
@@ -52,20 +48,11 @@ agent_needs::unmet_by(const v1::AgentFeatures& agent) const {
   for (const auto& feature : features)
     if (auto why = agent.missing().find(feature); why != agent.missing().end())
       unmet.push_back("lacks " + feature + ": " + why->second);
-    else if (feature == volume_drivers_feature && agent.has_cgroups()
-             && !agent.csi())
-      unmet.emplace_back("lacks csi: it or the master must be upgraded");
     else if (feature.starts_with(driver_feature_prefix) && agent.has_cgroups()
              && std::ranges::count(agent.volume_drivers(), feature,
                                    driver_feature)
                   == 0)
       unmet.push_back("lacks " + feature + ": that driver is not ready there");
-  if (features.contains(compose_feature) && agent.has_cgroups()
-      && !agent.compose())
-    unmet.emplace_back("lacks compose: it or the master must be upgraded");
-  if (features.contains(docker_rules_feature) && agent.has_cgroups()
-      && !agent.docker_rules())
-    unmet.emplace_back("lacks docker-rules: it or the master must be upgraded");
   if (features.contains(backups_feature) && agent.has_cgroups()
       && !agent.backups())
     unmet.push_back(std::string{"lacks backups: "} + no_backups_advice);
@@ -107,7 +94,7 @@ std::string wrong_architecture_of(const v1::TaskStatus& update) {
   if (update.state() != v1::TASK_FAILED
       || update.reason() != v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
     return {};
-  return older_wording::architecture_in(update.message());
+  return architecture_in(update.message());
 }
 
 } // namespace agora

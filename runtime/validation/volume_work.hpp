@@ -11,10 +11,7 @@ namespace agora {
 /// An agent with this feature runs tasks that have v1::VolumeWork.
 inline constexpr const char* backups_feature = "backups";
 inline constexpr const char* no_backups_advice
-  = "install restic and restart the agent, or upgrade it and the masters";
-
-/// An agent with this feature undoes restores, and runs VERIFY.
-inline constexpr const char* volume_data_feature = "undo";
+  = "install restic and restart the agent";
 
 /// The secret variable of such a task: see runtime/backup/repository_codec.hpp.
 inline constexpr const char* repository_variable = "AGORA_REPOSITORY";

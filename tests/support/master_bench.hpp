@@ -39,18 +39,10 @@ struct task_history {
 /// and the master's own books, and a second state against the first.
 class master_bench {
 public:
-  /// @param version Of the cluster; the bench never raises it.
-  explicit master_bench(master_settings settings = {},
-                        uint32_t version = cluster_version)
+  explicit master_bench(master_settings settings = {})
     : settings_(std::move(settings)) {
     settings_.software = "bench";
     settings_.address = {"127.0.0.1", 7050};
-    if (version != cluster_version) {
-      cluster::Entry founded;
-      founded.set_version(version);
-      founded.mutable_cluster_founded()->set_cluster_id("c1u57e12");
-      apply_to_shadow({++last_index_, ++term_, founded.SerializeAsString()});
-    }
     start();
     settle();
   }

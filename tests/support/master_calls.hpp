@@ -29,9 +29,6 @@ inline session::AgentMessage attach_message(const std::string& uid,
   attach.set_uid(uid);
   attach.set_incarnation(incarnation);
   attach.set_boot_id("boot");
-  attach.set_keeps_volumes(true);
-  attach.set_confines(true);
-  attach.mutable_isolation();
   attach.set_software("agent");
   attach.mutable_info()->set_hostname("host-" + uid);
   attach.mutable_info()->set_port(5051);

@@ -68,7 +68,7 @@ struct agent_state {
   /// The leader that was last told that there is no unrequested disk.
   leader_session told_no_disk;
   bool attached = false;
-  /// Of the leader that it attached to last; empty if that one is older.
+  /// Of the leader that it attached to last.
   std::string master_hostname;
   /// An operator has marked this agent gone: it ends what it holds, and nobody
   /// waits to hear of it.

@@ -35,11 +35,6 @@ checkpoint_writer_actor::behavior_type checkpoint_writer(
   self->state.disk = disk;
   self->state.journal
     = checkpoint_journal::open(*disk, checkpoint_keys{key_prefix});
-  // An older release can then open the store.
-  self->set_exit_handler([self](caf::exit_msg& order) {
-    fold_checkpoints(self->state);
-    self->quit(std::move(order.reason));
-  });
   // By address: the store must not keep its writer alive.
   auto weak = caf::actor_cast<caf::actor_addr>(self);
   disk->listen({

@@ -16,15 +16,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// An older master passes VolumeWork on without a look at it.
+/// A launch that was logged before cluster version 21 has whatever VolumeWork
+/// the framework sent.
 status check_reach(const container_config& config) {
   for (const auto& one : config.volume_work->volumes())
     if (auto tag = tag_from_wire(one.resource());
         !tag || tag->volume() == nullptr
         || (config.confinement.has_role()
             && tag->role() != config.confinement.role()))
-      return fail(errc::version_mismatch,
-                  "backups need the masters to be upgraded");
+      return fail(errc::permission_denied,
+                  "volume_work names no volume of the task's role");
   return validate_volume_work(*config.volume_work);
 }
 

@@ -260,7 +260,7 @@ std::vector<doctor::Firewall::Problem> rule_keeper::problems() const {
     auto& one = all.emplace_back();
     one.set_text("no other machine reaches its tasks' ports, since no leader "
                  "has named the cluster's machines");
-    one.set_remedy("Upgrade the masters, or set `task-ports = advertised`.");
+    one.set_remedy("Connect it to a leader, or set `task-ports = advertised`.");
   }
   return all;
 }

@@ -6,6 +6,7 @@
 #include "runtime/base/architecture.hpp"
 #include "runtime/base/mapped_ids.hpp"
 #include "runtime/contract/built_images.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/isolation/bridge_network.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/isolation/host_program.hpp"
@@ -14,7 +15,6 @@
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/socket_scope.hpp"
 #include "runtime/process/user_lookup.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "runtime/validation/volume_work.hpp"
 
@@ -85,10 +85,9 @@ host_facts probe_host(const isolation_settings& settings,
   support.set_architecture(host_architecture());
   for (const auto& name : list_seccomp_profiles(settings.seccomp_profile_dir))
     support.add_seccomp_profiles(name);
-  note(compose_feature, "");
-  note(docker_rules_feature, "");
-  note("transfers", "");
-  note(volume_data_feature, "");
+  static_assert(this_release == 25, "only 0.24 reads these four: delete them");
+  for (const auto* feature : {"compose", "docker-rules", "transfers", "undo"})
+    note(feature, "");
   if (!find_host_program("rsync").empty())
     note("rsync", "");
   // As a missing feature, it would fail `agorad check` where nobody wants it.

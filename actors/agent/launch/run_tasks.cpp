@@ -360,9 +360,6 @@ size_t accept_run_tasks(agent_books& books, session::RunTasks& request,
       unanswerable += static_cast<size_t>(launch.tasks_size());
       continue;
     }
-    if (!request.sets_confinement())
-      for (auto& info : *launch.mutable_tasks())
-        info.clear_confinement();
     if (waits_already(books, framework, launch, now, out))
       continue;
     switch (standing_of(books, framework, launch)) {
@@ -420,7 +417,6 @@ std::vector<session::KillTask> accept_postponed(agent_books& books,
   session::RunTasks request;
   *request.mutable_framework() = std::move(held.framework);
   *request.add_launches() = std::move(held.launch);
-  request.set_sets_confinement(true);
   accept_run_tasks(books, request, now, out);
   return std::move(held.kills);
 }

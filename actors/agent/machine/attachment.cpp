@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/machine/attachment.hpp"
 
+#include "runtime/contract/release.hpp"
 #include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/network_options.hpp"
 
@@ -124,6 +125,7 @@ session::AttachAgent make_attach(const agent_books& books) {
     attach.mutable_info()->mutable_id()->set_value(identity.agent_id());
   *attach.mutable_epoch() = identity.epoch();
   attach.set_software(books.options.software);
+  static_assert(this_release == 25, "only 0.24 reads these four: delete them");
   attach.set_runs_checks(true);
   attach.set_keeps_volumes(true);
   attach.set_changes_volumes(true);

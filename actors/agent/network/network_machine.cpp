@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_machine.hpp"
 
+#include "runtime/contract/release.hpp"
 #include "runtime/network/network_changes.hpp"
 
 #include <algorithm>
@@ -105,7 +106,6 @@ Report::State network_machine::state() const {
   Report::State made;
   auto& condition = *made.mutable_condition();
   condition.set_problem(problem());
-  condition.set_knows_primaries(true);
   condition.set_addresses_used(static_cast<uint32_t>(inputs_.members.size()));
   if (auto own = layout())
     condition.set_mtu(own->mtu());
@@ -120,6 +120,8 @@ Report::State network_machine::state() const {
     if (const auto* own = inputs_.view.own_node())
       node.set_subnet(own->subnet());
   }
+  static_assert(this_release == 25, "only 0.24 reads these two: delete them");
+  condition.set_knows_primaries(true);
   made.set_takes_changes(true);
   // Later, each join would make all agents report.
   if (session_ && !session_->has_nodes)

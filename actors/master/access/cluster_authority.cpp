@@ -141,8 +141,7 @@ cluster_authority::check(const Principal& asker,
   auto project = project_of(&*who);
   if (project && request.has_token() && !request.knows_projects())
     return fail(errc::permission_denied,
-                "this node takes no token of a project; if it is an agent, a "
-                "balancer or the services' scheduler, upgrade it");
+                "this node takes no token of a project");
   who->clear_nonce();
   session::TokenInfo info;
   *info.mutable_principal() = *who;
@@ -221,9 +220,6 @@ cluster_authority::issue(const Principal& who,
   if (who.level() == Principal::AGENT && has_retired_ca(who))
     return fail(errc::unauthenticated,
                 "this session was opened under a CA that is retired");
-  if (!state.supports(feature::security))
-    return fail(errc::unreachable,
-                "security begins when every master runs and is upgraded");
   auto is_agent
     = who.level() == Principal::AGENT || who.level() == Principal::JOIN_AGENT;
   certificate_terms terms{std::string{is_agent ? agent_unit : server_unit},

@@ -55,14 +55,6 @@ v1::Confinement plan_confinement(const cluster_state& state,
   return made;
 }
 
-bool restricts(const v1::Confinement& confinement) {
-  return confinement.caps_memory() || confinement.has_disk_role()
-         || (confinement.has_tenant()
-             && !(confinement.host_tmp() && confinement.any_port()
-                  && confinement.any_agent()
-                  && confinement.agent_registry_login()));
-}
-
 void explain_confinement(const cluster_state& state, bool is_secure,
                          session::FrameworkExplanation& explanation) {
   const auto* framework

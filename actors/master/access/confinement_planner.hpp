@@ -16,9 +16,6 @@ v1::Confinement plan_confinement(const cluster_state& state,
                                  const session::TaskPolicy& policy,
                                  bool is_secure);
 
-/// Whether a task would get more from an agent that ignores `confinement`.
-bool restricts(const v1::Confinement& confinement);
-
 /// Adds what confines the tasks of the explained framework.
 void explain_confinement(const cluster_state& state, bool is_secure,
                          session::FrameworkExplanation& explanation);

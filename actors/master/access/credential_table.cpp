@@ -3,6 +3,7 @@
 #include "actors/master/access/credential_table.hpp"
 
 #include "actors/master/access/login_planner.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/crypto.hpp"
 
@@ -33,6 +34,11 @@ bool token_predates(const std::string& id, int64_t time_ns) {
 
 status not_valid(const std::string& why) {
   return fail(errc::unauthenticated, why);
+}
+
+status wrong_token() {
+  return not_valid(std::string{"the token is wrong, or "}
+                   + codes::foreign_cluster_mark);
 }
 
 /// Many answers carry the list, so it is limited: nodes first, then the newest.
@@ -82,7 +88,6 @@ const framework_record* framework_run_by(const task_record& task) {
 credential_table::credential_table(const cluster_state& state, bool is_current)
   : is_current_(is_current),
     has_key_(state.access().find(access_keys::key) != nullptr),
-    takes_records_(has_key_ && state.supports(feature::credentials)),
     as_of_ns_(state.last_proposed_ns()),
     revoked_servers_(list_revoked_servers(state.access())) {
   for (const auto& [key, record] : state.access().range(access_keys::tokens))
@@ -117,7 +122,7 @@ void credential_table::note_ended_tokens(const credential_table& earlier) {
 
 bool credential_table::lacks(const session::Principal& holder) const {
   auto found = tokens_.find(holder.id());
-  return takes_records_ && !revoked_.contains(holder.id())
+  return has_key_ && !revoked_.contains(holder.id())
          && (found == tokens_.end()
              || !std::ranges::equal(found->second.principal().hosts(),
                                     holder.hosts()));
@@ -131,7 +136,7 @@ status credential_table::unknown(const std::string& id, wall_time now) const {
   if (!has_key_ || (!is_current_ && may_be_newer))
     return fail(errc::not_leader,
                 "this master does not know the token yet, and does not lead");
-  return not_valid("the token is wrong, or of another cluster");
+  return wrong_token();
 }
 
 status credential_table::check_claims(const session::Principal& claims,
@@ -199,7 +204,7 @@ credential_table::check_token(const cluster_key& key, std::string_view token,
       claims = std::move(stated);
   }
   if (!claims)
-    return not_valid("the token is wrong, or of another cluster");
+    return wrong_token();
   if (claims->has_audience() && claims->audience() != audience)
     return not_valid("the token is a ticket for another node");
   if (auto bad = check_claims(*claims, now))

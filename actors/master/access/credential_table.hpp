@@ -63,7 +63,6 @@ private:
 
   bool is_current_ = false;
   bool has_key_ = false;
-  bool takes_records_ = false;
   int64_t as_of_ns_ = 0;
   std::map<std::string, session::StoredToken> tokens_;
   std::set<std::string> revoked_;

@@ -17,8 +17,6 @@ namespace {
 
 status check_role_driver(const cluster_state& state, const std::string& role,
                          const std::string& driver) {
-  if (!state.supports(feature::external_volumes))
-    return not_upgraded(feature::external_volumes);
   if (!is_csi_driver_name(driver))
     return fail(errc::invalid_argument,
                 quoted_excerpt(driver) + " is no volume driver");

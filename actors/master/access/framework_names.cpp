@@ -40,7 +40,7 @@ std::string_view plain_key(std::string_view stored) {
 
 std::string stored_key(const cluster_state& state, const principal_ptr& who,
                        const std::string& key, const v1::FrameworkInfo& info) {
-  if (key.empty() || !state.supports(feature::confinement))
+  if (key.empty())
     return key;
   if (const auto* named = state.find_framework(id_of<framework_id>(info.id())))
     return plain_key(named->key) == key ? named->key : key;

@@ -3,7 +3,6 @@
 #include "actors/master/agents/agent_desk.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
-#include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "storage/cluster/record_links.hpp"
 
@@ -14,9 +13,7 @@ namespace agora {
 namespace {
 
 status check_request(const session::AttachAgent& request,
-                     const epoch& own_epoch, const cluster_state& state) {
-  // Masters of older versions refuse more.
-  constexpr size_t old_names_limit = 64;
+                     const epoch& own_epoch) {
   if (request.uid().empty())
     return fail(errc::invalid_argument, "uid is empty");
   if (auto bad = check_required(request.info(), "info"))
@@ -31,14 +28,6 @@ status check_request(const session::AttachAgent& request,
   if (!total)
     return fail(errc::invalid_resources,
                 "info.resources: " + text_of(total.error()));
-  if (!state.will_support(feature::sharing)
-      && (has_tag_fields(request.info().resources())
-          || total->size() > old_names_limit))
-    return fail(errc::version_mismatch,
-                "static reservations, and more than 64 resources, need every "
-                "master to be upgraded");
-  if (!state.will_support(feature::disks) && !sources_of(*total).empty())
-    return not_upgraded(feature::disks);
   if (!converted_part(*total).empty())
     return fail(errc::invalid_resources,
                 "info.resources: only static reservations may be configured");
@@ -102,11 +91,8 @@ result<std::string> certificate_name(const master_context& context,
                                      session_number session,
                                      const agent_record* known) {
   auto who = context.principal_of(session);
-  if (!who
-      || (!context.state.supports(feature::security) && !is_authenticated(who)))
+  if (!who)
     return std::string{};
-  if (!context.state.supports(feature::security))
-    return not_upgraded(feature::security);
   if (known != nullptr && !known->node.empty() && known->node != who->id()
       && (!is_authenticated(who)
           || context.state.access().find(access_keys::revoked, known->node)
@@ -130,12 +116,6 @@ void agent_desk::attach_next() {
   while (auto next = line_.next())
     if (defer_if_held(next->session, next->request)) {
       line_.done();
-    } else if (!context_.state.supports(feature::recovery)
-               && is_newer_than_backup(context_, next->request)) {
-      // Without a refusal it dials again soon, when the version is raised.
-      context_.out.close(next->session,
-                         not_upgraded(feature::recovery, errc::conflict));
-      line_.done();
     } else if (auto bad = propose(next->session, next->request)) {
       refuse(next->session, bad);
       line_.done();
@@ -155,8 +135,7 @@ bool agent_desk::defer_if_held(session_number session,
     holder = context_.agents.session_of(known->id).value_or(0);
     process = context_.agents.of(known->id).process;
   }
-  // Agents of older versions have no token, and answer no probe.
-  if (process.empty() || process == request.process() || holder == session
+  if (process == request.process() || holder == session
       || !context_.open_sessions.contains(holder))
     return false;
   // A pending holder is probed once it is attached.
@@ -189,7 +168,7 @@ void agent_desk::probe_answered(const agent_id& agent,
 
 status agent_desk::propose(session_number session,
                            session::AttachAgent& request) {
-  if (auto bad = check_request(request, context_.own_epoch, context_.state))
+  if (auto bad = check_request(request, context_.own_epoch))
     return bad;
   if (auto bad = check_session(session, request.uid()))
     return bad;
@@ -231,8 +210,7 @@ status agent_desk::propose(session_number session,
     attached.mutable_agent_id()->set_value(known->id.text());
     attached.set_incarnation(request.incarnation());
     *attached.mutable_info() = request.info();
-    // Agents with a token have checked that their running tasks fit.
-    if (!request.process().empty() && running_tasks_fit(*known, request))
+    if (running_tasks_fit(*known, request))
       cover_held_resources(*known, *attached.mutable_info());
     attached.set_software(request.software());
     if (!node->empty())

@@ -93,7 +93,7 @@ void attachment_sorter::take_over(const task_record& task,
       !container.network_infos().empty()
       && container.ByteSizeLong() <= container_bytes) {
     *newer.mutable_container_status() = container;
-    screen_networks(context_, task, newer);
+    screen_networks(task, newer);
     newer.DiscardUnknownFields();
   }
   newer.mutable_task_id()->set_value(*task.id);

@@ -47,16 +47,9 @@ growth_handler::plan(const request& asked, const resource_tag& volume) const {
   const auto& agent = *state.find_agent(id_of<agent_id>(asked.call.agent_id()));
   auto name = "agent " + agent.id.text();
   auto present = sized_volume(volume, volume.volume()->size);
-  if (!state.supports(feature::volume_growth))
-    return not_upgraded(feature::volume_growth);
   // An agent that is not told would hold the tasks to the old size.
-  if (!users_of(agent, present).empty()) {
-    if (!context_.agents.attached(agent.id))
-      return fail(errc::conflict, name + " is not connected");
-    if (!context_.agents.of(agent.id).changes_volumes)
-      return fail(errc::version_mismatch,
-                  name + " must be upgraded to grow a volume that is in use");
-  }
+  if (!users_of(agent, present).empty() && !context_.agents.attached(agent.id))
+    return fail(errc::conflict, name + " is not connected");
   if (context_.agents.shrinking.contains(agent.id))
     return fail(errc::conflict, "the resources of " + name + " are shrinking");
   if (fenced_part(context_, agent).contains(present))

@@ -136,18 +136,13 @@ status maintenance_handler::change_resources(const operator_call& call) {
     return fail(
       errc::conflict,
       "the agent's resources are shrinking; try again when its tasks fit");
-  if (context_.agents.attached(agent)
-      && !context_.agents.of(agent).keeps_volumes
-      && !volumes_of(done->total()).empty())
-    return fail(errc::version_mismatch,
-                "the agent must be upgraded to keep volumes");
   // An agent that is not told would hold the tasks to the old size.
   for (const auto& one : done->grown())
-    if (!context_.agents.of(agent).changes_volumes
+    if (!context_.agents.attached(agent)
         && !users_of(*context_.state.find_agent(agent), one.consumed).empty())
-      return fail(errc::version_mismatch,
-                  "the agent must be upgraded and connected to grow a volume "
-                  "that is in use");
+      return fail(
+        errc::conflict,
+        "the agent must be connected to grow a volume that is in use");
   cluster::Entry entry;
   *entry.mutable_resources_changed() = call.request.change_resources();
   return propose(call, std::move(entry), agent);

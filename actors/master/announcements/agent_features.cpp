@@ -5,7 +5,6 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "runtime/placement/constraint_matcher.hpp"
 #include "runtime/validation/agent_needs.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "runtime/validation/volume_drivers.hpp"
 #include "runtime/validation/volume_work.hpp"
@@ -32,13 +31,9 @@ bool note_gaps(const master_context& context, const agent_id& agent,
                agent_traits& traits) {
   if (!context.settings.authority || !context.agents.attached(agent))
     return false;
-  const auto* support = context.agents.of(agent).isolation.get();
-  auto lacks = [&](const char* feature) {
-    return !context.agents.of(agent).confines
-           || (support != nullptr && support->missing().contains(feature));
-  };
-  traits.shares_files = lacks("tenants");
-  traits.shares_ports = lacks("ports");
+  const auto& missing = context.agents.of(agent).isolation->missing();
+  traits.shares_files = missing.contains("tenants");
+  traits.shares_ports = missing.contains("ports");
   return traits.shares_files || traits.shares_ports;
 }
 
@@ -111,11 +106,9 @@ feature_view::of(const session::IsolationSupport& support) const {
   *made.mutable_missing() = support.missing();
   add_networks(support, made);
   add_drivers(support, made);
-  if (std::ranges::count(support.features(), std::string_view{compose_feature})
-      > 0)
-    made.set_compose(true);
-  if (std::ranges::count(support.features(), docker_rules_feature) > 0)
-    made.set_docker_rules(true);
+  // Frameworks take silence for "no".
+  made.set_compose(true);
+  made.set_docker_rules(true);
   if (std::ranges::count(support.features(), backups_feature) > 0)
     made.set_backups(true);
   *made.mutable_seccomp_profiles() = support.seccomp_profiles();

@@ -211,8 +211,6 @@ v1::DemandStatus::State state_of_phase(demand_phase phase) {
 result<demand_spec> read_demand(const master_context& context,
                                 const v1::FrameworkInfo& framework,
                                 v1::Demand& demand) {
-  if (!context.state.supports(feature::preemption))
-    return not_upgraded(feature::preemption);
   if (demand.role().empty()) {
     auto roles = roles_of(framework);
     if (roles.size() != 1)

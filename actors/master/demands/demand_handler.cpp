@@ -118,14 +118,6 @@ void demand_handler::applied(const applied_entry& what,
           && affects_policies(context_.state, entry, what)))
     for (const auto& [framework, account] : context_.demands.frameworks)
       review(framework);
-  if (entry.cluster_version_raised().version() >= feature::preemption.since)
-    context_.state.for_each_framework([this](const framework_record& one) {
-      if (auto session = context_.frameworks.session_of(one.id);
-          session && !is_mesos_compatible(one.info))
-        context_.out.to_scheduler(*session, v1::scheduler::Event::DEMANDS)
-          .mutable_demands();
-      return true;
-    });
 }
 
 void demand_handler::take_statuses(const std::vector<demand_status>& statuses) {

@@ -148,8 +148,6 @@ void framework_state_desk::change(session_number session,
     bad = fail(errc::too_large, "the transaction's events exceed 1 MiB");
   if (!bad && (request.client() == 0 || request.id() == 0))
     bad = fail(errc::invalid_argument, "the request has no client, or no id");
-  if (!bad && !context_.state.supports(feature::framework_state))
-    bad = not_upgraded(feature::framework_state);
   if (bad)
     return refuse(session, request.id(), bad);
   if (is_old_request(framework.space, request.client(), request.id()))
@@ -214,8 +212,7 @@ void framework_state_desk::propose(session_number session,
   } else {
     what.mutable_operations()->Swap(
       request.mutable_transact()->mutable_operations());
-    if (request.transact().has_events()
-        && context_.state.supports(feature::events))
+    if (request.transact().has_events())
       what.set_events(request.transact().events());
   }
   pending_[framework.id].all.push(std::move(writes));

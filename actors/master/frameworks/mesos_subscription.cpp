@@ -25,10 +25,11 @@ void adapt_mesos_info(const cluster_state& state, v1::FrameworkInfo& info) {
 std::string refusal_text(const cluster_state& state,
                          const v1::FrameworkInfo& info, const status& reason) {
   const auto* known = state.find_framework(id_of<framework_id>(info.id()));
-  // A scheduler drops its stored id when it reads this, so not in an upgrade.
+  // A scheduler drops its stored id when it reads this, so not while a new
+  // cluster, which is about to take that id, has yet to be founded.
   auto is_removed = known != nullptr ? known->has_ended() || known->is_ending()
                                      : code_of(reason) == errc::not_found
-                                         && state.supports(feature::mesos);
+                                         && state.version() != 0;
   return is_mesos_compatible(info) && is_removed ? framework_removed_text
                                                  : text_of(reason);
 }

@@ -13,7 +13,6 @@ constexpr std::chrono::seconds use_copy_interval{60};
 void ask_next_use_donor(history_ptr self);
 void ask_use_summary(history_ptr self, int64_t begin_ns);
 
-/// An older master answers with an empty part, and so offers nothing.
 void take_use_part(history_ptr self, bool is_index, const std::string& bytes) {
   auto& directory = *self->state.directory;
   auto& offered = self->state.use_copy.offered;

@@ -271,8 +271,6 @@ status certificate_handler::check_new_name(const std::string& host) const {
 
 status certificate_handler::set_name(const operator_call& call,
                                      const std::string& host) {
-  if (!context_.state.supports(feature::cluster_name))
-    return not_upgraded(feature::cluster_name);
   auto is_new = host != view_.name;
   if (auto bad = is_new && !host.empty() ? check_new_name(host) : status{})
     return bad;

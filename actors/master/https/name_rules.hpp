@@ -16,7 +16,7 @@ status check_free_name(const std::string& host, const certificate_view& view,
                        const proxy_reports& proxies);
 
 /// Keeps the certificate of the name from a proxy that would serve an app with
-/// it, as an older one does. Empty if the name is no obstacle to the wish.
+/// it. Empty if the name is no obstacle to the wish.
 std::string refusal_by_name(const Sync::Host& wish,
                             const certificate_view& view);
 

@@ -141,7 +141,7 @@ std::string find_obstacle(const certificate_view& view, const std::string& host,
       && tally.is_full(view.wanted.at(host).tenant))
     return "the cluster or the tenant has reached its limit of certificates";
   if (view.schedulers.empty() && view.is_settled)
-    return "no scheduler orders it; start or upgrade `agorad services --root`";
+    return "no scheduler orders it; start `agorad services --root`";
   if (!view.schedulers.empty() && issuer != view.cluster_issuer
       && ordering_process(view) == nullptr)
     return view.schedulers.begin()->second;

@@ -7,7 +7,6 @@
 #include "actors/master/tasks/image_pulls.hpp"
 #include "actors/master/tasks/task_relays.hpp"
 #include "runtime/base/text_file.hpp"
-#include "runtime/contract/markers.hpp"
 #include "runtime/validation/call_validator.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
@@ -20,8 +19,6 @@ void master_machine::from_scheduler(session_number session,
                                     session::SchedulerToMaster& body) {
   if (!context_.open_sessions.contains(session))
     return; // Nobody is left who would hear of it.
-  if (body.key().starts_with(service_key_prefix))
-    context_.rotation.service_sessions.insert(session);
   if (body.pipelined_updates())
     tasks_.pipeline_updates(session);
   auto& number = calls_of_[session];

@@ -91,8 +91,6 @@ void child_handler::settle(const proposed_for_parent& to,
 result<bool> child_handler::set(const framework_record& parent,
                                 const v1::scheduler::Call::SetChild& call,
                                 const proposed_for_parent& why) {
-  if (!context_.state.supports(feature::nesting))
-    return not_upgraded(feature::nesting);
   // An entry would hold up the offers of all roles that share a limit with it.
   if (auto known = parent.children.find(why.name);
       known != parent.children.end() && !known->second->is_ending()

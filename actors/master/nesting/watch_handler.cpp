@@ -100,7 +100,6 @@ status watch_handler::begin_for_balancer(session_number session) {
   drop_ended_watches();
   if (balancers_.size() >= balancer_watches_limit)
     return fail(errc::limit_reached, "too many balancers watch the placements");
-  context_.rotation.watch_sessions.insert(session);
   context_.out.to_scheduler(session, v1::scheduler::Event::FRAMEWORKS)
     .mutable_frameworks()
     ->set_begins_snapshot(true);
@@ -124,7 +123,7 @@ void watch_handler::report_to_balancer(session_number session,
 }
 
 void watch_handler::report_agents(session_number session) {
-  // Even an empty list tells this master from an older one.
+  // Without the list, a balancer cannot tell that there are no agents.
   report_for(session).mutable_placements();
   context_.state.for_each_agent([&](const agent_record& one) {
     report_placement(session, one.id);

@@ -61,7 +61,6 @@ void agent_feed::take(const agent_id& agent, const Report& report) {
     fed.applied = std::min(report.applied(), fed.sent);
   if (!report.has_state())
     return;
-  fed.takes_changes = report.state().takes_changes();
   fed.nodes_digest = report.state().nodes_digest();
   std::set<identity> clients;
   for (const auto& client : report.state().clients())
@@ -110,7 +109,6 @@ void agent_feed::forget(const agent_id& agent) {
 void agent_feed::repeat_snapshots() {
   for (auto& [agent, fed] : agents_) {
     auto old = std::exchange(fed, {});
-    fed.takes_changes = old.takes_changes;
     set_clients(agent, fed, std::move(old.clients));
     behind_.insert(agent);
   }
@@ -141,8 +139,8 @@ void agent_feed::service_changed(const identity& name,
   auto are_alike = !context_.state.is_restore_unconfirmed();
   for (const auto& agent : told) {
     auto& fed = agents_.at(agent);
-    auto has_last = are_alike && fed.takes_changes && fed.snapshot != 0
-                    && !fed.unsent_services.contains(name);
+    auto has_last
+      = are_alike && fed.snapshot != 0 && !fed.unsent_services.contains(name);
     fed.unsent_services[name] = has_last;
     behind_.insert(agent);
   }

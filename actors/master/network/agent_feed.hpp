@@ -14,8 +14,7 @@ namespace agora::network {
 struct fed_agent {
   std::set<identity> clients;
   audience_set audiences;
-  /// These two are as in Report::State.
-  bool takes_changes = false;
+  /// As in Report::State.
   std::string nodes_digest;
   bool has_begun_snapshot = false;
   /// The sequences of the update that has ended its snapshot (0 until then), of

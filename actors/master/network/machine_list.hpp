@@ -19,7 +19,7 @@ public:
     unsent_.insert(agent);
   }
 
-  /// Its next session may be of a release that would misread the list.
+  /// The agent may restart with settings that need no list.
   void unsubscribe(const agent_id& agent) {
     subscribers_.erase(agent);
     unsent_.erase(agent);

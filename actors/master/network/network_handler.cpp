@@ -27,7 +27,6 @@ void network_handler::attached(const agent_id& agent) {
   if (context_.open_sessions.contains(*context_.agents.session_of(agent))
       && (settings_
           || (support && support->has_mode()
-              && state.supports(feature::cluster_network)
               && !state.is_restore_unconfirmed())))
     sender_.send(agent, sender_.settings());
 }

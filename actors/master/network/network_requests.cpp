@@ -5,7 +5,7 @@
 #include "actors/master/state/framework_reports.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/validation/network_options.hpp"
@@ -133,8 +133,6 @@ status network_handler::set_network(const operator_call& call) {
       || !asked.settings().unknown_fields().empty()
       || asked.disable() == asked.has_settings())
     return malformed_network_request();
-  if (!context_.state.will_support(feature::cluster_network))
-    return not_upgraded(feature::cluster_network);
   if (has_settings_in_flight_)
     return fail(errc::conflict,
                 "another change of the network is in flight; try again");
@@ -270,10 +268,8 @@ void network_handler::end_probe(uint64_t id, const ProbeResult* outcome) {
              && ipv4_text(outcome->resolved()) != answer.address())
       answer.set_probe_error("the task does not resolve the name to "
                              + answer.address());
-    if (outcome->error().empty()
-          ? answer.has_probe_error()
-          : older_wording::means(codes::lookup_failed, outcome->error(),
-                                 outcome->code()))
+    if (outcome->error().empty() ? answer.has_probe_error()
+                                 : outcome->code() == codes::lookup_failed)
       answer.set_probe_code(codes::lookup_failed);
   }
   context_.out.to_tool(open.request.session, open.request.request_id)

@@ -115,18 +115,6 @@ void network_viewer::add_warnings(const identity& name,
       }))
     view.add_warnings(
       "its instances in a role of another tenant get no connections");
-  if (!service.record.has_primary() || !context.state.network().settings())
-    return;
-  context.state.for_each_agent([&](const agent_record& agent) {
-    auto condition = nodes.condition_of(agent.id);
-    if (condition.knows_primaries() || condition.addresses_used() == 0)
-      return true;
-    view.add_warnings("agent " + agent.hostname
-                      + " must be upgraded for `primary`: its tasks cannot "
-                        "find the replicas, and keep their connections to a "
-                        "former primary");
-    return false;
-  });
 }
 
 ServiceView network_viewer::describe(const identity& name) const {

@@ -15,14 +15,10 @@ namespace agora::network {
 namespace {
 
 constexpr const char* not_joined_reason
-  = "it has not joined the cluster network yet; an older agent must be "
-    "upgraded";
+  = "it has not joined the cluster network yet";
 
 bool lists_cluster_network(const attached_agent& agent) {
-  return agent.isolation
-         && std::ranges::count(agent.isolation->features(),
-                               network_feature(cluster_network_name))
-              > 0;
+  return agent.has_feature(network_feature(cluster_network_name));
 }
 
 } // namespace

@@ -28,7 +28,7 @@ public:
   void attached(const agent_id& agent);
 
   /// The agent is sent the settings. Unless it reports in time it loses the
-  /// feature: it may have been rolled back to a release without the network.
+  /// feature: tasks that are placed there would wait for their network.
   void await_report(const agent_id& agent);
 
   bool is_awaited(const agent_id& agent) const {

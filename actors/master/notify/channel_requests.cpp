@@ -189,8 +189,6 @@ status get_channels(const operator_call& call) {
 }
 
 status set_channel(const operator_call& call) {
-  if (!call.context.state.supports(feature::notifications))
-    return not_upgraded(feature::notifications);
   auto asked = request_in(call.request);
   const auto& given = asked.channel();
   const auto* stored = call.context.state.access().find_secret(

@@ -91,10 +91,6 @@ private:
 
   status check_operation_room(const v1::Offer::Operation& operation) const {
     auto bytes = operation.ByteSizeLong();
-    const auto& needed
-      = moves_volumes(operation) ? feature::retention : feature::sharing;
-    if (!state_.supports(needed))
-      return not_upgraded(needed);
     if (attempts_ > operations_per_entry || plan_.parts.size() > 1
         || operation_bytes_ + bytes > operations_bytes_limit
         || part_bytes_ + bytes > entry_bytes_limit)
@@ -242,9 +238,7 @@ private:
     if (!bad && request_.is_mesos)
       bad = check_mesos_executor(executor, request_.role);
     if (!bad)
-      bad = rules_.check_versions(executor.resources());
-    if (!bad)
-      bad = rules_.check_versions(executor.container());
+      bad = rules_.check_container(executor.container());
     for (auto& task : group.tasks())
       if (!bad)
         bad = task.has_volume_work()

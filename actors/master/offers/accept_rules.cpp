@@ -3,13 +3,11 @@
 #include "actors/master/offers/accept_rules.hpp"
 
 #include "actors/master/access/cluster_authority.hpp"
-#include "actors/master/access/confinement_planner.hpp"
 #include "actors/master/offers/loan_refusals.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/tag_codec.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 #include "runtime/validation/volume_drivers.hpp"
@@ -19,27 +17,6 @@
 #include <algorithm>
 
 namespace agora {
-
-namespace {
-
-bool needs_compose_feature(const v1::TaskInfo& task) {
-  auto is_new_process = [](const auto& info) {
-    return !info.command().init().empty() || info.container().docker_defaults();
-  };
-  auto is_new_check = [](const v1::HealthCheck& check) {
-    return check.from_image() || check.has_unhealthy_after();
-  };
-  return is_new_process(task) || is_new_process(task.executor())
-         || is_new_check(task.health_check())
-         || std::ranges::any_of(task.more_health_checks(), is_new_check);
-}
-
-} // namespace
-
-status accept_rules::needs_upgrade(const char* what_for) const {
-  return fail(errc::version_mismatch, "agent " + request_.agent.text()
-                                        + " must be upgraded to " + what_for);
-}
 
 status accept_rules::check_owned(const resources& used,
                                  bool volumes_only) const {
@@ -89,8 +66,6 @@ status accept_rules::check_permitted(const v1::Offer::Operation& operation,
       && !is_capable(info, capability::SHARED_RESOURCES))
     return fail(errc::invalid_argument,
                 "it needs the capability SHARED_RESOURCES");
-  if (!volumes_of(step.converted).empty() && !request_.abilities->keeps_volumes)
-    return needs_upgrade("keep volumes");
   // Other offers may have it too, with its old size.
   if (operation.type() == v1::Offer::Operation::GROW_VOLUME
       && has_shared_volume(step.consumed))
@@ -108,10 +83,6 @@ accept_rules::check_former_ids(const v1::Offer::Operation& operation) const {
       || ids.size() != operation.create().volumes_size())
     return fail(errc::invalid_argument,
                 "restored_from has one id for each volume of a RESTORE");
-  if (!state_.supports(feature::volume_growth))
-    return not_upgraded(feature::volume_growth);
-  if (!request_.abilities->changes_volumes)
-    return needs_upgrade("restore a volume under a new id");
   const auto& pending = state_.find_agent(request_.agent)->destroyed;
   for (const auto& id : ids) {
     if (auto bad = check_object_id("restored_from", id))
@@ -123,76 +94,31 @@ accept_rules::check_former_ids(const v1::Offer::Operation& operation) const {
   return {};
 }
 
-status accept_rules::check_versions(const wire_resources& list) const {
-  if (!state_.supports(feature::sharing) && has_tag_fields(list))
-    return not_upgraded(feature::sharing);
-  if (!request_.abilities->keeps_volumes && !volumes_in(list).empty())
-    return needs_upgrade("keep volumes");
-  // Agents learned both in one release.
-  if (!state_.supports(feature::disks) || !request_.abilities->confines)
-    for (const auto& tag : volumes_in(list))
-      if (tag.volume()->read_only)
-        return fail(errc::version_mismatch,
-                    "a read-only volume needs its agent and every master to "
-                    "be upgraded");
-  return {};
-}
-
-status accept_rules::check_versions(const v1::ContainerInfo& container) const {
-  const auto& isolation = request_.abilities->isolation;
+status accept_rules::check_container(const v1::ContainerInfo& container) const {
   if (screen_.has_user_namespace(container)
-      && (!isolation
-          || std::ranges::count(isolation->features(), "userns") == 0))
+      && !request_.abilities->has_feature("userns"))
     return fail(errc::conflict, "the task policy of role " + request_.role
                                   + " needs user namespaces, which agent "
                                   + request_.agent.text()
                                   + " lacks; see `agora agents`");
   if ((container.has_csi_driver()
        || std::ranges::any_of(container.volumes(), needs_volume_driver))
-      && (!isolation
-          || std::ranges::count(isolation->features(), volume_drivers_feature)
-               == 0))
-    return needs_upgrade("use volume drivers, and run as root");
-  return !isolation && (needs_isolation(container) || container.has_tty_info())
-           ? needs_upgrade("run containers")
-           : status{};
+      && !request_.abilities->has_feature(volume_drivers_feature))
+    return fail(errc::conflict,
+                "agent " + request_.agent.text()
+                  + " cannot use volume drivers; see `agora agents`");
+  return {};
 }
 
 status accept_rules::check_task(const v1::TaskInfo& task) const {
-  if (!request_.abilities->confines && restricts(screen_.confinement()))
-    return needs_upgrade("confine the tasks of a tenant");
   for (const auto* container :
        {&task.container(), &task.executor().container()})
-    if (auto bad = check_versions(*container))
+    if (auto bad = check_container(*container))
       return bad;
-  if (const auto& support = request_.abilities->isolation;
-      needs_compose_feature(task)
-      && (!support
-          || std::ranges::count(support->features(), compose_feature) == 0))
-    return needs_upgrade(
-      "run init steps, and use Docker's defaults and checks");
-  if (const auto& support = request_.abilities->isolation;
-      (task.container().has_docker_rules()
-       || task.executor().container().has_docker_rules())
-      && (!support
-          || std::ranges::count(support->features(), docker_rules_feature)
-               == 0))
-    return needs_upgrade("use Docker's rules");
-  if (task.streams().open_input() && !request_.abilities->isolation)
-    return needs_upgrade("take standard input");
   if (request_.check_path && !stated_path(task.name()).empty())
     if (auto taken = request_.check_path(task))
       return taken;
-  if (request_.is_mesos)
-    if (auto bad = check_mesos_task(task, request_.role))
-      return bad;
-  for (const auto* list : {&task.resources(), &task.executor().resources()})
-    if (auto bad = check_versions(*list))
-      return bad;
-  if (request_.abilities->runs_checks
-      || (!task.has_health_check() && !task.has_check()))
-    return {};
-  return needs_upgrade("run checks");
+  return request_.is_mesos ? check_mesos_task(task, request_.role) : status{};
 }
 
 } // namespace agora

@@ -4,13 +4,12 @@
 
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/offers/accept_planner.hpp"
-#include "runtime/resources/resources_codec.hpp"
 #include "storage/cluster/rules/operation_rules.hpp"
 
 namespace agora {
 
-/// What the framework of an ACCEPT may do, and what its agent and the cluster
-/// are new enough for. Whether the offers have room is for the planner.
+/// What the framework of an ACCEPT may do, and what its agent's machine is
+/// able to run. Whether the offers have room is for the planner.
 class accept_rules {
 public:
   accept_rules(const cluster_state& state, const accept_request& request,
@@ -26,15 +25,11 @@ public:
   status check_permitted(const v1::Offer::Operation& operation,
                          const conversion& step) const;
 
-  /// An older agent would ignore what it does not know, and run the task
-  /// without it.
   status check_task(const v1::TaskInfo& task) const;
-  status check_versions(const wire_resources& list) const;
-  status check_versions(const v1::ContainerInfo& container) const;
+  status check_container(const v1::ContainerInfo& container) const;
 
 private:
   status check_former_ids(const v1::Offer::Operation& operation) const;
-  status needs_upgrade(const char* what_for) const;
 
   const cluster_state& state_;
   const accept_request& request_;

@@ -104,8 +104,6 @@ status check_terms(const cluster_state& state, const std::string& role,
                    const v1::TaskInfo& task, bool is_in_gang) {
   if (!task.has_preemptible() && !task.has_gang())
     return {};
-  if (!state.supports(feature::preemption))
-    return not_upgraded(feature::preemption);
   if (task.has_gang() && !is_in_gang)
     return bad_terms("gang is set by the master, for an ACCEPT with gang");
   if (task.preemptible().has_on_lent_room())

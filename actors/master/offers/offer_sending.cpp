@@ -136,10 +136,6 @@ void offer_desk::send_together(std::span<planned_offer> plans) {
 
 std::optional<std::chrono::nanoseconds>
 offer_desk::deferral_of(const planned_offer& plan) {
-  if (plan.borrowed
-      && !context_.state.supports(has_lent(plan.amount) ? feature::lending
-                                                        : feature::preemption))
-    return context_.settings.default_refuse;
   // The filter ends as soon as more of the agent is free.
   if (plan.demand.empty()
       && is_capable(context_.state.find_framework(plan.framework)->info,

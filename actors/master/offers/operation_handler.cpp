@@ -109,8 +109,7 @@ session::VolumeSizes volume_sizes_of(const agent_record& agent) {
 }
 
 void operation_handler::send_volume_sizes(const agent_id& agent) {
-  auto session = context_.agents.session_of(agent);
-  if (session && context_.agents.of(agent).changes_volumes)
+  if (auto session = context_.agents.session_of(agent))
     *context_.out.to_agent(*session).mutable_volume_sizes()
       = volume_sizes_of(*context_.state.find_agent(agent));
 }

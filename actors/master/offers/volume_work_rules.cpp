@@ -25,7 +25,7 @@ namespace {
 using v1::VolumeWork;
 
 /// The framework's own code runs, but only on scratch copies.
-status check_trial(const accept_request& request, const v1::TaskInfo& task) {
+status check_trial(const v1::TaskInfo& task) {
   if (task.has_executor() || !has_image(task.container())
       || task.has_health_check() || task.has_check()
       || !task.more_health_checks().empty()
@@ -36,18 +36,12 @@ status check_trial(const accept_request& request, const v1::TaskInfo& task) {
   for (const auto& one : task.volume_work().volumes())
     if (auto bad = check_container_path(one.container_path()))
       return bad;
-  const auto& support = request.abilities->isolation;
-  if (!support
-      || std::ranges::count(support->features(), volume_data_feature) == 0)
-    return fail(errc::version_mismatch,
-                "agent " + request.agent.text()
-                  + " must be upgraded for trial restores");
   return validate_volume_work(task.volume_work());
 }
 
 status check_runner(const accept_request& request, const v1::TaskInfo& task) {
   if (task.volume_work().type() == VolumeWork::VERIFY)
-    return check_trial(request, task);
+    return check_trial(task);
   // Each of these would run the framework's own code beside the volumes.
   if (task.has_executor() || task.has_container() || task.has_health_check()
       || task.has_check() || !task.more_health_checks().empty()
@@ -58,12 +52,10 @@ status check_runner(const accept_request& request, const v1::TaskInfo& task) {
                 "a task with volume_work has no executor, container, checks, "
                 "files or init steps, and the command: "
                   + std::string{volume_work_command});
-  const auto& support = request.abilities->isolation;
-  if (support && std::ranges::count(support->features(), backups_feature) > 0)
+  if (request.abilities->has_feature(backups_feature))
     return validate_volume_work(task.volume_work());
-  return fail(errc::version_mismatch,
-              "agent " + request.agent.text()
-                + " cannot run backups: " + no_backups_advice);
+  return fail(errc::conflict, "agent " + request.agent.text()
+                                + " cannot run backups: " + no_backups_advice);
 }
 
 /// What belongs to another role gets the same answer as what does not exist.
@@ -121,31 +113,19 @@ void name_volume_data(const cluster_state& state, const accept_request& request,
   const auto& agent = *state.find_agent(request.agent);
   if (agent.data.empty())
     return;
-  const auto& support = request.abilities->isolation;
-  auto is_older
-    = !support
-      || std::ranges::count(support->features(), volume_data_feature) == 0;
   for (const auto* list : {&task.resources(), &task.executor().resources()})
     for (const auto& tag : volumes_in(*list)) {
       const auto* data = find_volume_data(agent, tag);
       if (data == nullptr || data->is_presumed())
         continue;
-      // An older agent would pass the field on to an executor, which may refuse
-      // it.
-      if (!is_older) {
-        auto& one = *task.add_volume_data();
-        one.set_key(data->id());
-        one.set_value(data->data_id());
-      } else if (has_only_lost(*data) && task.has_command()) {
-        task.mutable_command()->set_needs_volume_data(true);
-      }
+      auto& named = *task.add_volume_data();
+      named.set_key(data->id());
+      named.set_value(data->data_id());
     }
 }
 
 status resolve_volume_work(const cluster_state& state,
                            const accept_request& request, v1::TaskInfo& task) {
-  if (!state.supports(feature::volume_backups))
-    return not_upgraded(feature::volume_backups);
   auto& work = *task.mutable_volume_work();
   if (auto bad = check_runner(request, task))
     return bad;

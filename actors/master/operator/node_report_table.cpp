@@ -14,7 +14,7 @@ namespace {
 
 constexpr int report_page_agents = 250;
 constexpr size_t kept_report_bytes = 4096;
-/// An agent of an older release never answers.
+/// An agent that is slow or cut off must not hold up the doctor.
 constexpr std::chrono::seconds report_timeout{3};
 /// Doctors that run at once share the reports.
 constexpr std::chrono::seconds report_reuse{1};

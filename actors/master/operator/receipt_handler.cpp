@@ -78,8 +78,6 @@ status receipt_handler::handle(const operator_call& call,
   if (!call.request.has_idempotency_key() || call.request.dry_run())
     return dispatch();
   const auto& state = call.context.state;
-  if (!state.supports(feature::receipts))
-    return not_upgraded(feature::receipts);
   auto receipt = receipt_for(call);
   if (const auto* stored
       = state.access().find(access_keys::receipts, receipt.id()))

@@ -42,13 +42,12 @@ void orphan_handler::applied(const applied_entry& what,
     listeners_.erase(what.ended->framework);
     wanting_all_.erase(what.ended->framework);
   }
-  if (context_.agents.orphans().empty()
-      || !context_.state.supports(feature::recovery))
+  if (context_.agents.orphans().empty())
     return;
   if (what.attached)
     recover(what.attached->agent, false);
-  // The backup was of an older version, or a key or a name is free again.
-  if (entry.has_cluster_version_raised() || what.ended)
+  // A key or a name is free again.
+  if (what.ended)
     for (const auto& held : context_.agents.orphans())
       recover(held.first, false);
   for (const auto& change : what.released)
@@ -93,8 +92,7 @@ void orphan_handler::recover(const agent_id& agent, bool is_retry) {
 bool orphan_handler::takes_without_origin(const framework_id& framework,
                                           const session::HeldTask& held) const {
   return !context_.settings.authority && held.has_info()
-         && wanting_all_.contains(framework)
-         && context_.state.supports(feature::full_recovery);
+         && wanting_all_.contains(framework);
 }
 
 void orphan_handler::recover_frameworks(
@@ -161,8 +159,7 @@ void orphan_handler::handle(const framework_id& framework,
                             session_number session,
                             const v1::scheduler::Call& call) {
   const auto& record = *context_.state.find_framework(framework);
-  if (call.list_orphans().all() && wanting_all_.insert(framework).second
-      && context_.state.supports(feature::full_recovery))
+  if (call.list_orphans().all() && wanting_all_.insert(framework).second)
     for (const auto& held : context_.agents.orphans())
       recover(held.first, false);
   if (call.type() == v1::scheduler::Call::LIST_ORPHANS)
@@ -184,8 +181,7 @@ void orphan_handler::list(const framework_record& framework,
     = *context_.out.to_scheduler(session, v1::scheduler::Event::ORPHANS)
          .mutable_orphans();
   page.set_awaits_agents(awaits_agents());
-  if (context_.state.supports(feature::full_recovery))
-    page.set_unconfirmed(context_.state.is_restore_unconfirmed());
+  page.set_unconfirmed(context_.state.is_restore_unconfirmed());
   if (!after.empty())
     page.mutable_after()->set_value(after);
   auto next = framework.orphans.upper_bound(after);

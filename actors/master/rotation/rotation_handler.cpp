@@ -50,15 +50,12 @@ const access_table& rotation_handler::access() const {
 
 bool rotation_handler::may_propose() const {
   return !context_.rotation.is_proposing
-         && context_.state.current_epoch() == context_.own_epoch
-         && context_.state.supports(feature::rotation);
+         && context_.state.current_epoch() == context_.own_epoch;
 }
 
 status rotation_handler::rotate(const operator_call& call) {
   if (auto bad = call.check_secure())
     return bad;
-  if (!context_.state.supports(feature::rotation))
-    return not_upgraded(feature::rotation, errc::conflict);
   auto rotation = access().rotation();
   auto is_caught_up
     = access().find(access_keys::key)->key() == keys().current().fingerprint();

@@ -32,7 +32,7 @@ struct step_review {
     if (!node.is_connected)
       return " is not connected";
     if (node.report == nullptr)
-      return " has not reported yet; if it is of an older release, upgrade it";
+      return " has not reported yet";
     if (rotation.step() == Rotation::DISTRIBUTE)
       return " has not stored the new key";
     return rotation.step() == Rotation::RENEW

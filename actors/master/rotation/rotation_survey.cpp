@@ -46,26 +46,16 @@ void survey_agents(const master_context& context, rotation_survey& survey) {
 void survey_servers(const master_context& context, const std::string& old_admin,
                     rotation_facts& facts) {
   const auto& book = context.rotation;
-  std::set<std::pair<std::string, std::string>> seen;
   std::set<std::string> with_old_admin;
   for (const auto& [token, processes] : book.servers)
     for (const auto& [process, one] : processes) {
       facts.servers.push_back({holder_name(one.sender), &one.keys});
-      seen.emplace(token, one.sender.address());
       if (token == old_admin)
         with_old_admin.insert(holder_name(one.sender));
     }
-  // Those of older releases never report, and only their sessions show them.
-  for (const auto& [session, who] : context.principals) {
-    auto serves = book.service_sessions.contains(session)
-                  || (who->level() == session::Principal::BALANCER
-                      && !book.watch_sessions.contains(session));
-    if (serves && is_authenticated(who)
-        && seen.emplace(who->id(), who->address()).second)
-      facts.servers.push_back({holder_name(*who)});
+  for (const auto& [session, who] : context.principals)
     if (who->id() == old_admin && context.frameworks.framework_of(session))
       with_old_admin.insert(holder_name(*who));
-  }
   for (const auto& name : with_old_admin)
     facts.dependants.push_back(
       name + " uses the old admin.token: restart it with another token");

@@ -98,13 +98,10 @@ status propose_access(const operator_call& call, cluster::AccessChanged change,
 }
 
 void begin_security(master_context& context, const applied_entry& what) {
-  if (what.rejected
-      || (what.what != cluster::Entry::kTermStarted
-          && what.what != cluster::Entry::kClusterVersionRaised))
+  if (what.rejected || what.what != cluster::Entry::kTermStarted)
     return;
   const auto& authority = context.settings.authority;
-  if (!authority || !context.state.supports(feature::security)
-      || context.state.access().find(access_keys::key) != nullptr)
+  if (!authority || context.state.access().find(access_keys::key) != nullptr)
     return;
   auto token = authority->key().first_admin_token();
   Principal admin;
@@ -125,9 +122,6 @@ status create_token(const operator_call& call) {
   const auto& wanted = call.request.create_token();
   if (auto bad = check_new_token(wanted))
     return bad;
-  // An older master would give the token its whole role.
-  if (wanted.has_project() && !call.context.state.supports(feature::projects))
-    return not_upgraded(feature::projects);
   auto info = std::make_shared<session::TokenInfo>();
   auto& claims = *info->mutable_principal();
   auto joins = wanted.level() == Principal::JOIN_AGENT

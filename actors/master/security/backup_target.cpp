@@ -38,9 +38,6 @@ status set_backup_target(const operator_call& call) {
   const auto& state = call.context.state;
   if (auto bad = call.check_secure())
     return bad;
-  // An older leader would silently send no backups.
-  if (!state.supports(feature::backup_uploads))
-    return not_upgraded(feature::backup_uploads);
   auto chosen = call.request.set_backup_target();
   if (chosen.has_value())
     return fail(errc::invalid_argument, "a backup target takes no value");

@@ -34,8 +34,6 @@ status record_credential(const operator_call& call) {
     return bad;
   const auto& given = call.request.record_credential();
   const auto& access = call.context.state.access();
-  if (!call.context.state.supports(feature::credentials))
-    return not_upgraded(feature::credentials);
   // A master may have been started with other hosts.
   if (const auto* known = access.find(access_keys::tokens, given.id());
       (known != nullptr

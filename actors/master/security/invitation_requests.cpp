@@ -36,9 +36,6 @@ status create_invitation(const operator_call& call) {
   const auto& wanted = call.request.create_invitation();
   if (auto bad = check_new_token(wanted))
     return bad;
-  // An older master would give the token its whole role.
-  if (wanted.has_project() && !call.context.state.supports(feature::projects))
-    return not_upgraded(feature::projects);
   if (wanted.level() == Principal::JOIN_AGENT
       || wanted.level() == Principal::JOIN_MASTER)
     return fail(errc::invalid_argument,

@@ -20,24 +20,11 @@ status set_policy(const operator_call& call) {
   auto bad = check_policy(policy);
   if (!bad && !removes)
     bad = check_changed_fields(wanted);
-  if (policy.has_max_priority()
-      && !call.context.state.supports(feature::preemption))
-    bad = not_upgraded(feature::preemption);
-  if (!policy.notify_hosts().empty()
-      && !call.context.state.supports(feature::notifications))
-    bad = not_upgraded(feature::notifications);
-  if (!policy.volume_drivers().empty()
-      && !call.context.state.supports(feature::external_volumes))
-    bad = not_upgraded(feature::external_volumes);
   cluster::AccessChanged change;
   if (removes)
     *change.mutable_erase()->mutable_policy() = policy;
-  else if (call.context.state.supports(feature::confinement))
-    *change.mutable_change_policy() = wanted;
-  else if (call.request.has_set_policy())
-    *change.add_put()->mutable_policy() = policy;
   else
-    bad = not_upgraded(feature::confinement);
+    *change.mutable_change_policy() = wanted;
   return bad ? bad : propose_access(call, std::move(change));
 }
 

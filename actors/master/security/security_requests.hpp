@@ -55,8 +55,8 @@ status propose_access(const operator_call& call, cluster::AccessChanged change,
 status revoke_of_tasks(master_context& context, const std::string& name,
                        cluster::AccessChanged& change);
 
-/// Logs the cluster key's fingerprint and the first token as soon as a secure
-/// master may: when its term starts, or the cluster's version is raised.
+/// Logs the cluster key's fingerprint and the first token when a secure
+/// master's term starts, unless the log has them.
 void begin_security(master_context& context, const applied_entry& what);
 
 } // namespace agora

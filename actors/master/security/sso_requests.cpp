@@ -88,8 +88,6 @@ status check_sso_grant(const session::SsoGrant& grant,
 status set_sso_provider(const operator_call& call) {
   if (auto bad = call.check_secure())
     return bad;
-  if (!call.context.state.supports(feature::sso))
-    return not_upgraded(feature::sso, errc::conflict);
   const auto& wanted = call.request.set_sso_provider();
   cluster::AccessChanged change;
   if (!wanted.has_issuer()) {
@@ -116,8 +114,6 @@ status set_sso_provider(const operator_call& call) {
 status set_sso_grant(const operator_call& call) {
   if (auto bad = call.check_secure())
     return bad;
-  if (!call.context.state.supports(feature::sso))
-    return not_upgraded(feature::sso, errc::conflict);
   const auto& grant = call.request.set_sso_grant();
   if (auto bad = check_sso_grant(grant, call.context.state.access()))
     return bad;

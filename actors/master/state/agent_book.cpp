@@ -4,7 +4,13 @@
 
 #include "storage/cluster/format/record_codec.hpp"
 
+#include <algorithm>
+
 namespace agora {
+
+bool attached_agent::has_feature(std::string_view name) const {
+  return isolation && std::ranges::count(isolation->features(), name) > 0;
+}
 
 agent_book::shared_isolation
 agent_book::share(const session::IsolationSupport& report) {
@@ -28,15 +34,10 @@ void agent_book::attach(const agent_id& agent, session_number session,
   made.incarnation = incarnation;
   made.number = ++last_attachment_;
   made.process = request.process();
-  made.runs_checks = request.runs_checks();
-  made.keeps_volumes = request.keeps_volumes();
-  made.changes_volumes = request.changes_volumes();
-  made.confines = request.confines();
   constexpr size_t name_bytes = 255;
   made.machine_name = request.machine_name().substr(0, name_bytes);
   made.http_port = request.http_port();
-  if (request.has_isolation())
-    made.isolation = share(request.isolation());
+  made.isolation = share(request.isolation());
 }
 
 const attached_agent& agent_book::of(const agent_id& agent) const {
@@ -52,16 +53,13 @@ void agent_book::set_problem(const agent_id& agent, std::string problem) {
 void agent_book::set_disk_problems(
   const agent_id& agent, std::map<std::string, std::string> problems) {
   auto& known = attached_.at(agent);
-  if (known.isolation) {
-    auto support
-      = std::make_shared<session::IsolationSupport>(*known.isolation);
-    auto& missing = *support->mutable_missing();
-    for (const auto& entry : known.disk_problems)
-      missing.erase("disk " + entry.first);
-    for (const auto& [root, why] : problems)
-      missing["disk " + root] = why;
-    known.isolation = std::move(support);
-  }
+  auto support = std::make_shared<session::IsolationSupport>(*known.isolation);
+  auto& missing = *support->mutable_missing();
+  for (const auto& entry : known.disk_problems)
+    missing.erase("disk " + entry.first);
+  for (const auto& [root, why] : problems)
+    missing["disk " + root] = why;
+  known.isolation = std::move(support);
   known.disk_problems = std::move(problems);
 }
 

@@ -24,27 +24,21 @@ struct attached_agent {
   uint64_t incarnation = 0;
   /// No two attachments have the same.
   uint64_t number = 0;
-  /// The token of its process; empty if its version has none.
+  /// The token of its process.
   std::string process;
   /// Why it cannot start tasks; empty if it can.
   std::string problem;
   /// Why its mount and path disks are unusable, by root.
   std::map<std::string, std::string> disk_problems;
-  /// Whether its version runs health checks, mounts and removes volumes, and
-  /// knows a task's confinement.
-  bool runs_checks = false;
-  bool keeps_volumes = false;
-  bool confines = false;
-  /// Whether it learns new sizes of volumes, and restores them under new ids.
-  bool changes_volumes = false;
   /// Of its HTTP API; 0 if it has none.
   uint32_t http_port = 0;
-  /// Empty if its version does not say.
   std::string machine_name;
-  /// What it can isolate; null if its version cannot.
+  /// What it can isolate; null unless it is attached.
   std::shared_ptr<const session::IsolationSupport> isolation;
   /// Its last report; null unless it lends.
   std::shared_ptr<const session::Lending> lending = {};
+
+  bool has_feature(std::string_view name) const;
 };
 
 /// A leader's view of which agents it can talk to. The log knows what an agent

@@ -138,7 +138,7 @@ disk_quota_table::take_entry(const cluster_state& state,
                              const agent_id& agent) {
   constexpr size_t logged_bytes_limit = size_t{1} << 20;
   const auto* record = state.find_agent(agent);
-  if (record == nullptr || !state.supports(feature::retained_quota))
+  if (record == nullptr)
     return std::nullopt;
   cluster::Entry entry;
   auto& reported = *entry.mutable_retained_reported();

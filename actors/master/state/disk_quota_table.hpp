@@ -55,7 +55,7 @@ public:
                                         std::string_view role) const;
 
   /// Forgets these volumes if the agent has not reported in this session. An
-  /// older agent never reports that they expired while it was away.
+  /// agent that measures no disks never reports that they have expired.
   void note_purge(const agent_id& agent, session_number session,
                   const session::UnrequestedDisk& purged);
 

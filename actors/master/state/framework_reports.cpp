@@ -110,14 +110,9 @@ std::vector<std::string> named_addresses(const task_record& task,
   return addresses;
 }
 
-void screen_networks(const master_context& context, const task_record& task,
-                     v1::TaskStatus& update) {
-  if (!has_named_address(update))
-    return;
-  if (has_launch_on_record(task))
+void screen_networks(const task_record& task, v1::TaskStatus& update) {
+  if (has_named_address(update) && has_launch_on_record(task))
     unmark_claimed_networks(update);
-  else if (!context.agents.of(task.agent->id).confines)
-    mark_claimed_networks(update); // Such an old agent has no named networks.
 }
 
 v1::NetworkGrants describe_network_grants(const cluster_state& state,

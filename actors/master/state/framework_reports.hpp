@@ -9,7 +9,7 @@
 namespace agora {
 
 /// A task's addresses on the named networks that its launch has asked for. An
-/// older agent passes on whatever an executor claims, but runs no such launch.
+/// executor's claim of other networks does not count.
 /// @param only The name of one network; empty for all.
 std::vector<std::string> named_addresses(const task_record& task,
                                          std::string_view only = {});
@@ -41,8 +41,7 @@ v1::NetworkGrants describe_network_grants(const cluster_state& state,
 
 /// Leaves the mark of claimed networks on an agent's status only where the log
 /// lacks the launch, so other frameworks read just what their executor wrote.
-void screen_networks(const master_context& context, const task_record& task,
-                     v1::TaskStatus& update);
+void screen_networks(const task_record& task, v1::TaskStatus& update);
 
 v1::Placements::Agent describe_placement(const master_context& context,
                                          const agent_id& id);

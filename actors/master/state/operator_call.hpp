@@ -36,17 +36,15 @@ struct operator_call {
     if (!context.settings.authority)
       return fail(errc::invalid_argument, "this master runs without --secure");
     if (context.state.access().find(access_keys::key) == nullptr)
-      return not_upgraded(feature::security, errc::conflict);
+      return fail(errc::conflict,
+                  "the cluster's key is not logged yet; try again");
     return {};
   }
 
   /// For an entry that copies the request. It drops the fields of newer tools,
-  /// and refuses what an older master could not apply or the log not hold.
+  /// and refuses what the log could not hold.
   status prepare(cluster::Entry& entry) const {
     entry.DiscardUnknownFields();
-    if (const auto& needed = feature_of(entry.entry_case());
-        !context.state.supports(needed))
-      return not_upgraded(needed);
     if (entry.ByteSizeLong() > description_bytes_limit)
       return fail(errc::too_large, "the request is larger than 1 MiB");
     return {};

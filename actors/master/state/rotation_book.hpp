@@ -30,10 +30,6 @@ struct rotation_book {
   std::map<uint32_t, report> masters;
   /// Schedulers and balancers, by the id of their token and then by process.
   std::map<std::string, std::map<std::string, report>> servers;
-  /// Of service frameworks, standbys included.
-  std::set<session_number> service_sessions;
-  /// Of balancers that watch placements. These need no certificate.
-  std::set<session_number> watch_sessions;
   /// These two are by the name in the agent's certificate.
   std::map<std::string, session::KeyReport> agents;
   std::map<std::string, time_point> asked;

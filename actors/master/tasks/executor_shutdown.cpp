@@ -32,9 +32,8 @@ shutdown_order order_in(const cluster::ShutdownRequested& entry,
 bool propose_shutdown(master_context& context, const shutdown_order& order) {
   const auto& [framework, executor] = order.executor;
   // A launch in flight is applied before the order is.
-  if (!context.state.supports(feature::shutdowns)
-      || (context.state.find_executor(order.agent, order.executor) == nullptr
-          && context.overlay.tasks_of(order.agent, order.executor).empty()))
+  if (context.state.find_executor(order.agent, order.executor) == nullptr
+      && context.overlay.tasks_of(order.agent, order.executor).empty())
     return false;
   cluster::Entry entry;
   auto& logged = *entry.mutable_shutdown_requested();

@@ -22,8 +22,7 @@ shutdown_order order_in(const cluster::ShutdownRequested& entry,
                         const launch_id& position);
 
 /// Logs the order, which is sent to the agent when it is applied.
-/// @returns false if the log does not know the executor, or the cluster's
-///          version is below 16.
+/// @returns false if the log does not know the executor.
 bool propose_shutdown(master_context& context, const shutdown_order& order);
 
 /// Logs the kills that a scheduler's SHUTDOWN implies, so that discovery and

@@ -78,7 +78,7 @@ void relay_pull_request(master_context& context, const framework_id& framework,
   auto session = context.agents.session_of(running->agent->id);
   if (!session || !context.open_sessions.contains(*session)
       || context.is_full(*session)) {
-    // The scheduler would take silence for an older agent, and stop the task.
+    // Without an answer, the scheduler may give up and stop the task.
     result.set_state(v1::ImagePull::PULLING);
     result.set_message("waiting for its agent");
     return send_pull_result(context, from, std::move(result));

@@ -5,6 +5,7 @@
 #include "actors/master/access/launch_access.hpp"
 #include "actors/master/tasks/task_kills.hpp"
 #include "actors/master/tasks/task_origin.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/resources/lent_room.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
@@ -18,7 +19,8 @@ namespace {
 /// Serialized tasks in one RunTasks: far below what a session takes.
 constexpr size_t run_tasks_bytes = size_t{1} << 20;
 
-/// An older leader has logged whatever confinement the framework sent.
+/// A launch that a leader before cluster version 13 has logged has whatever
+/// confinement the framework sent.
 void drop_foreign_confinement(const task_record* record, v1::TaskInfo& task) {
   const auto& given = task.confinement();
   for (const auto* role : {&given.role(), &given.tenant(), &given.disk_role(),
@@ -237,6 +239,7 @@ session::RunTasks& launch_sender::begin_run(session_number session,
                                             const framework_record& framework) {
   auto& run = *context_.out.to_agent(session).mutable_run_tasks();
   *run.mutable_framework() = framework.info;
+  static_assert(this_release == 25, "only 0.24 reads this field: delete it");
   run.set_sets_confinement(true);
   if (belongs_to_tenant(context_.state, framework))
     run.mutable_framework()->add_capabilities()->set_type(

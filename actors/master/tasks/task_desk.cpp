@@ -149,7 +149,7 @@ void task_desk::take_status(const agent_id& agent,
       && is_long_away(key.framework))
     return acknowledge_to_agent(agent, key, update.uuid());
   explain_kill(*task, update);
-  screen_networks(context_, *task, update);
+  screen_networks(*task, update);
   cluster::TaskStatusLogged logged;
   copy_id(logged.mutable_framework_id(), reported.framework_id());
   logged.mutable_status()->Swap(&update);
@@ -189,7 +189,7 @@ void task_desk::take_later(const task_record& task,
   logged.mutable_later()->Swap(reported.mutable_later());
   for (auto& update : *logged.mutable_later()) {
     explain_kill(task, update);
-    screen_networks(context_, task, update);
+    screen_networks(task, update);
   }
   context_.counters.count_updates(logged.later_size());
 }
@@ -200,9 +200,8 @@ void task_desk::log_status(const task_record& task,
   const auto& framework = task.framework->id;
   auto session = context_.frameworks.session_of(framework);
   auto is_late = session && context_.is_full(*session);
-  auto is_batched = context_.state.supports(feature::batched_updates);
   if (session && !is_late && !waits_for_log(task.framework)) {
-    if (is_batched && pipelined_.contains(*session))
+    if (pipelined_.contains(*session))
       take_later(task, reported, logged);
     // Only the newest keeps its uuid: after an acknowledgement of an earlier
     // one, the agent would send the rest again.
@@ -211,12 +210,6 @@ void task_desk::log_status(const task_record& task,
       deliver(*session, framework, *std::exchange(newest, &next)).clear_uuid();
     if (!is_terminal(newest->state()))
       deliver(*session, framework, *newest);
-  }
-  if (!is_batched) {
-    cluster::Entry entry;
-    *entry.mutable_task_status() = std::move(logged);
-    return context_.out.propose(
-      std::move(entry), is_late ? proposed_late_update{} : proposal_context{});
   }
   for (auto& update : *logged.mutable_later()) {
     update.clear_task_id();
@@ -306,16 +299,11 @@ void task_desk::acknowledge(const framework_id& framework,
   const auto* task = context_.state.find_task(key);
   if (task != nullptr && task->terminal()
       && task->status_uuid() == call.uuid()) {
-    cluster::Entry entry;
     auto& done
-      = context_.state.supports(feature::batched_updates)
-          ? *context_.out.propose_update(call.ByteSizeLong()).add_acknowledged()
-          : *entry.mutable_status_acknowledged();
+      = *context_.out.propose_update(call.ByteSizeLong()).add_acknowledged();
     done.mutable_framework_id()->set_value(framework.text());
     copy_id(done.mutable_task_id(), call.task_id());
     done.set_uuid(call.uuid());
-    if (entry.has_status_acknowledged())
-      context_.out.propose(std::move(entry));
     return;
   }
   // A terminal state's acknowledgement must be logged before its agent forgets

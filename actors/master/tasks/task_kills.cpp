@@ -100,12 +100,10 @@ void propose_kill(master_context& context, const kill_order& order,
   if (order.drain.count() > 0)
     kill.mutable_cause()->set_drain_until_ns(to_nanoseconds(context.wall)
                                              + order.drain.count());
-  if (context.state.supports(feature::kill_cause)) {
-    kill.mutable_cause()->set_kind(order.cause);
-    if (!order.requester.empty())
-      kill.mutable_cause()->set_requester(
-        std::string{cut_text(order.requester, kill_requester_bytes)});
-  }
+  kill.mutable_cause()->set_kind(order.cause);
+  if (!order.requester.empty())
+    kill.mutable_cause()->set_requester(
+      std::string{cut_text(order.requester, kill_requester_bytes)});
   context.out.propose(std::move(entry), std::move(why));
 }
 

@@ -17,7 +17,6 @@ struct kill_order {
   std::string requester = {};
   /// Replaces the task's own policy.
   std::optional<v1::KillPolicy> policy = {};
-  /// These three need cluster version 15.
   std::string message = {};
   /// If set, no other launch of the task is killed.
   launch_id launch = {};

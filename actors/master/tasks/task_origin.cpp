@@ -111,8 +111,7 @@ void add_frameworks(const cluster_state& state, const framework_record& last,
   added.set_key(last.key);
   if (last.lineage)
     *added.mutable_lineage() = *last.lineage;
-  if (added.lineage().declaration().has_tenancy()
-      && state.supports(feature::full_recovery))
+  if (added.lineage().declaration().has_tenancy())
     describe_tenant(state, facts.role(), added);
 }
 
@@ -219,9 +218,7 @@ cluster::Entry make_recovery(const master_context& context,
   auto& recovered = *entry.mutable_framework_recovered() = framework;
   if (!framework.lineage().declaration().has_tenancy())
     return entry;
-  if (!context.state.supports(feature::full_recovery))
-    recovered.mutable_lineage()->clear_recovery_data();
-  else if (!framework.lineage().has_recovery_data())
+  if (!framework.lineage().has_recovery_data())
     assume_strict_policy(context, role, task.command().user(), recovered);
   if (const auto& authority = context.settings.authority;
       authority && !recovered.policies().empty()
@@ -252,8 +249,7 @@ result<cluster::Entry> make_adoption(const master_context& context,
   task.set_name(info.name());
   task.set_task_info(info.SerializeAsString());
   *task.mutable_resources() = info.resources();
-  if (context.state.supports(feature::preemption))
-    copy_terms(info, task);
+  copy_terms(info, task);
   if (const auto& executor
       = info.has_executor() ? info.executor() : facts.group_executor();
       executor.has_executor_id()) {
@@ -274,15 +270,12 @@ result<cluster::Entry> make_adoption(const master_context& context,
   const auto* framework
     = context.state.find_framework(id_of<framework_id>(held.framework_id()));
   adopted.set_role(origin ? facts.role() : likely_role(framework, info));
-  if (context.state.supports(feature::full_recovery)
-      && context.own_epoch.generation > 1) {
+  if (context.own_epoch.generation > 1) {
     adopted.set_displaces(true);
     *adopted.mutable_kept_volumes() = facts.volumes();
   }
-  if (context.state.supports(feature::recovery)) {
-    adopted.set_orphan(state);
-    *adopted.mutable_converted() = facts.converted();
-  }
+  adopted.set_orphan(state);
+  *adopted.mutable_converted() = facts.converted();
   if (const auto* place = context.state.find_agent(agent))
     use_logged_sizes(*place, adopted);
   if (entry.ByteSizeLong() > entry_bytes_limit)

@@ -54,7 +54,7 @@ std::string transfer_failure(const cluster_state& state,
     return source.hostname + ": " + facts.source.failure();
   for (const auto& tag : volumes_of(transfer.from))
     if (!is_movable(state, tag))
-      return "its framework has ended, or has an older scheduler";
+      return "its framework has ended, or lacks VOLUME_MOVES";
   const std::chrono::nanoseconds deadline{transfer.stored.deadline_ns()};
   if (phase == Transfer::STOPPING
       && facts.in_phase > deadline + transfer_task_wait)

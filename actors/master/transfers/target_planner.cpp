@@ -226,8 +226,7 @@ private:
     for (const auto& tag : volumes_of(one.parts)) {
       if (!is_movable(state_, tag))
         return fail(errc::conflict,
-                    "its framework lacks the capability VOLUME_MOVES; its "
-                    "scheduler may need an upgrade");
+                    "its framework lacks the capability VOLUME_MOVES");
       if (tag.role() != made.role())
         return fail(errc::conflict,
                     "it is used together with a volume of another role");
@@ -263,10 +262,6 @@ private:
     auto& made = one.transfer;
     const auto& wanted = made.restores() ? request_.start(0)
                                          : wanted_transfer::default_instance();
-    if (!state_.supports(feature::volume_data))
-      return wanted.empties() || wanted.has_undoes()
-               ? not_upgraded(feature::volume_data)
-               : status{};
     for (const auto& tag :
          volumes_of(made.restores() ? one.volumes : one.parts)) {
       const auto& id = tag.volume()->id;
@@ -295,20 +290,12 @@ private:
     return {};
   }
 
-  bool has_feature(const agent_record& agent, std::string_view feature) const {
-    const auto& support = context_.agents.of(agent.id).isolation;
-    return support && std::ranges::count(support->features(), feature) > 0;
-  }
-
   status check_able(const agent_record& agent,
                     const cluster::Transfer& transfer) const {
     if (!context_.agents.attached(agent.id))
       return fail(errc::conflict, "it is not connected");
-    if (!has_feature(agent, transfer.restores() && !needs_filler(transfer)
-                              ? volume_data_feature
-                              : "transfers"))
-      return fail(errc::version_mismatch, "it must be upgraded");
-    if (!transfer.restores() && !has_feature(agent, "rsync"))
+    if (!transfer.restores()
+        && !context_.agents.of(agent.id).has_feature("rsync"))
       return fail(errc::conflict,
                   "it lacks rsync; install that and restart the agent");
     return {};
@@ -359,8 +346,6 @@ private:
     if (!parts)
       return parts.error();
     made.set_target(target.id.text());
-    if (!has_feature(target, volume_data_feature))
-      made.clear_proof();
     *made.mutable_from() = resources_to_wire(stays ? one.volumes : one.parts);
     *made.mutable_to() = resources_to_wire(*parts);
     if (auto bad = starts_.add(made))

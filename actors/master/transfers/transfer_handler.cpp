@@ -38,7 +38,7 @@ void transfer_handler::applied(const applied_entry& what,
   for (const auto& change : what.transitions)
     if (!with_data_.empty() && with_data_.contains(change.agent))
       log_identities(change.agent);
-  if (entry.has_cluster_version_raised() || step.has_id())
+  if (step.has_id())
     for (const auto& agent : with_data_)
       log_identities(agent);
   if (entry.has_data_identified())

@@ -79,8 +79,6 @@ status transfer_handler::set_transfer(const operator_call& call) {
   volume::SetTransfer asked;
   if (!asked.ParseFromString(call.request.set_transfer()))
     return fail(errc::invalid_argument, "the request is malformed");
-  if (!context_.state.supports(feature::transfers))
-    return not_upgraded(feature::transfers);
   if (auto bad = check_transfer_request(call, asked))
     return bad;
   if (asked.has_cancel())

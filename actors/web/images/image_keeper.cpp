@@ -121,9 +121,7 @@ status image_keeper::have_copied(const std::string& peer,
     if (is_copied)
       break;
     if (got->status != 202)
-      return fail(errc::conflict, got->status == 404
-                                    ? "it must be upgraded"
-                                    : std::string{trim_blanks(got->body)});
+      return fail(errc::conflict, std::string{trim_blanks(got->body)});
   }
   return fail(errc::timeout, "it has not made one in time");
 }

@@ -222,8 +222,6 @@ seeds::seed_result run_before(const seeds::seed_order& order) {
     if (user.has_docker_rules)
       agent->configure = [](agent_options& options) {
         options.isolation.set_mode("auto");
-        for (const auto* feature : {"compose", "docker-rules"})
-          options.isolation.add_features(feature);
       };
   for (const auto* name : {"services-a", "services-b"})
     cluster.add_framework(name).start

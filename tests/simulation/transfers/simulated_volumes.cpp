@@ -69,7 +69,7 @@ simulated_volumes::simulated_volumes(world& sim, tested_cluster& cluster)
     agent->transfers = std::make_shared<host>(*this, *agent);
     agent->configure = [](agent_options& options) {
       options.isolation.set_mode("auto");
-      for (const auto* feature : {"transfers", "rsync", "backups", "undo"})
+      for (const auto* feature : {"rsync", "backups"})
         options.isolation.add_features(feature);
     };
   }

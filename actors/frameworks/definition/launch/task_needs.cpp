@@ -3,12 +3,10 @@
 #include "actors/frameworks/definition/launch/task_needs.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
-#include "actors/frameworks/definition/docker_checks.hpp"
 #include "actors/frameworks/definition/launch/app_executor.hpp"
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/pattern/text_pattern.hpp"
-#include "runtime/validation/compose_feature.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -72,9 +70,6 @@ kit::task_needs needs_of(const App& app) {
 void add_process_needs(const App& app, agent_needs& needs) {
   needs.add_container(container_info(app));
   needs.add_user(app.user());
-  if (!app.init().empty() || app.docker_defaults()
-      || std::ranges::any_of(app.health_checks(), is_docker_check))
-    needs.features.insert(compose_feature);
 }
 
 void add_network_needs(const App& app, agent_needs& needs) {

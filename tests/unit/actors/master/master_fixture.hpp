@@ -16,9 +16,7 @@ struct peer {
 /// A master, and short words for what its peers do and see.
 class master_test : public ::testing::Test {
 protected:
-  explicit master_test(master_settings settings = {},
-                       uint32_t version = cluster_version)
-    : bench(std::move(settings), version) {
+  explicit master_test(master_settings settings = {}) : bench(std::move(settings)) {
     // nop
   }
 

@@ -1,5 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/validation/policy_fields.hpp"
+#include "storage/cluster/access/task_policies.hpp"
 #include "tests/unit/storage/cluster/cluster_fixture.hpp"
 
 namespace agora {
@@ -84,6 +86,33 @@ TEST_F(ClusterVersion, FourBringsFrameworksStateAndTheDigest) {
   EXPECT_NE(state.chain_digest(), raised_to);
   ASSERT_TRUE(record.ParseFromString(stored["cluster"]));
   EXPECT_EQ(record.digest(), state.chain_digest());
+}
+
+TEST_F(ClusterVersion, ThirteenExemptsOnlyTheTenantsThatExist) {
+  found(12);
+  auto root = add_framework();
+  auto add_tenant = [&](const std::string& name) {
+    cluster::Entry entry;
+    auto& change = *entry.mutable_child_set();
+    change.mutable_parent_id()->set_value(root.text());
+    change.set_incarnation(1);
+    change.mutable_child()->set_name(name);
+    change.mutable_child()->set_role(name);
+    change.mutable_child()->mutable_tenancy();
+    accepted(entry);
+  };
+  auto exemptions = [&](const std::string& role) {
+    return exemptions_of(effective_policy(state, role)).size();
+  };
+  add_tenant("alpha");
+  version = cluster_version;
+  accepted(raised(cluster_version));
+  add_tenant("later");
+  EXPECT_EQ(exemptions("alpha"), 5U);
+  EXPECT_EQ(exemptions("later"), 0U);
+  accepted(ended(state.find_framework(root)->children.at("alpha")->id));
+  add_tenant("alpha");
+  EXPECT_EQ(exemptions("alpha"), 0U);
 }
 
 TEST_F(ClusterVersion, NeverGoesBack) {

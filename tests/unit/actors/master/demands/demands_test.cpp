@@ -153,31 +153,6 @@ TEST_F(DemandTest, ABorrowedOfferTakesNothingThatPreemptionCannotFree) {
   EXPECT_THAT(outcomes(framework).at(0), HasSubstr("for tasks only"));
 }
 
-class DemandAtVersion14Test : public DemandTest {
-protected:
-  DemandAtVersion14Test() : DemandTest({}, 14) {
-    // nop
-  }
-};
-
-TEST_F(DemandAtVersion14Test, NothingNewIsLoggedUntilTheVersionIsRaised) {
-  auto task = command_task("t", attach().id);
-  auto framework = subscribe();
-  EXPECT_FALSE(
-    events_of(framework, event::SUBSCRIBED).at(0).subscribed().takes_demands());
-  auto gang = accept_all(framework, {task});
-  gang.mutable_accept()->set_gang(true);
-  bench.call(framework.session, gang);
-  EXPECT_THAT(refusal(framework), HasSubstr("upgraded"));
-  bench.advance(10s);
-  task.mutable_preemptible();
-  launch(framework, {task});
-  EXPECT_THAT(refusal(framework), HasSubstr("upgraded"));
-  bench.machine().raise_version(15);
-  bench.advance(0s);
-  EXPECT_EQ(events_of(framework, event::DEMANDS).size(), 1U);
-}
-
 } // namespace
 
 } // namespace agora::test

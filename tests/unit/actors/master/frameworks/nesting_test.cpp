@@ -363,9 +363,8 @@ TEST_F(NestingTest, WatchReportsOnlyTheAddressesThatALaunchAskedFor) {
 TEST_F(NestingTest, AnAdoptedGroupTaskHasNoAddressThatItsExecutorClaims) {
   auto other = subscribe();
   bench.may_be_overdrawn = true;
-  for (const std::string name : {"joined", "claims", "old-agent"}) {
+  for (const std::string name : {"joined", "claims"}) {
     auto hello = attach_message(name, 1, "cpus:4;mem:1024");
-    hello.mutable_attach()->set_confines(name != "old-agent");
     auto& held = *hello.mutable_attach()->add_tasks()
       = held_task(other.id, name, v1::TASK_RUNNING);
     held.mutable_executor_id()->set_value("group");

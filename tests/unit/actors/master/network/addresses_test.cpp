@@ -44,7 +44,7 @@ TEST_F(NetworkAddressTest, OnlyAnAgentThatAsksLearnsTheMachines) {
   mark_gone(other);
   EXPECT_THAT(hear(asking).machines.value().hosts(),
               testing::ElementsAre("host-a"));
-  // It may have come back as an older release.
+  // It may have come back with other settings.
   asking.machines.reset();
   connect(asking);
   silent_agent("c");
@@ -123,7 +123,7 @@ TEST_F(NetworkAddressTest, TheFeatureSaysWhatAnAgentLacks) {
   EXPECT_TRUE(
     ask("get_agents {}").agents().agents(0).isolation().missing().empty());
   configure();
-  EXPECT_THAT(obstacle(agent), HasSubstr("must be upgraded"));
+  EXPECT_THAT(obstacle(agent), HasSubstr("has not joined"));
   agent.state.mutable_node()->set_public_key("x\n[Peer]");
   tell(agent);
   EXPECT_THAT(obstacle(agent), HasSubstr("invalid WireGuard key"));
@@ -164,7 +164,7 @@ TEST_F(NetworkAddressTest, AnAgentThatNoLongerReportsLosesTheFeature) {
   auto agent = join("a");
   connect(agent);
   bench.advance(5s);
-  EXPECT_THAT(obstacle(agent), HasSubstr("must be upgraded"));
+  EXPECT_THAT(obstacle(agent), HasSubstr("has not joined"));
   tell(agent);
   EXPECT_EQ(obstacle(agent), "");
 }

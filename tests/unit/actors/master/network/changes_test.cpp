@@ -10,16 +10,16 @@ namespace agora::test {
 
 namespace {
 
-/// `modern` takes changes, and `older` does not. Both may reach /db.
+/// `follower` gets changes, and `witness` a snapshot for each comparison. Both
+/// may reach /db.
 class NetworkChangesTest : public ClusterNetworkTest {
 protected:
   NetworkChangesTest() {
     configure();
     server = join("server", {{"", "/db"}});
-    older = join("older", {{"", "/web"}});
-    modern = silent_agent("modern");
-    modern.state.set_takes_changes(true);
-    list_clients(modern, {{"", "/web"}});
+    witness = join("witness", {{"", "/web"}});
+    follower = silent_agent("follower");
+    list_clients(follower, {{"", "/web"}});
     put_service(root, "/db");
     for (int i = 0; i < instances; ++i) {
       put_instance(root, task(i), "READY");
@@ -32,10 +32,10 @@ protected:
     return "t" + std::to_string(number);
   }
 
-  /// Gives an agent's real machine what `modern` has got, and returns that.
+  /// Gives an agent's real machine what `follower` has got, and returns that.
   network::Update deliver() {
     network::Update all;
-    for (const auto& update : std::exchange(hear(modern).updates, {})) {
+    for (const auto& update : std::exchange(hear(follower).updates, {})) {
       all.MergeFrom(update);
       if (auto whole = machine.receive(update))
         stored.apply(*whole);
@@ -44,7 +44,9 @@ protected:
   }
 
   void expect_equal_views() {
-    const auto& whole = hear(older).services;
+    connect(witness);
+    tell(witness);
+    const auto& whole = hear(witness).services;
     for (const auto* view : {&machine.inputs().view, &std::as_const(stored)}) {
       EXPECT_EQ(network::nodes_digest(view->nodes()),
                 network::nodes_digest(table().nodes()));
@@ -57,17 +59,17 @@ protected:
   /// A new session, in which it reports the nodes that it has.
   network::Update reconnect() {
     machine.disconnect();
-    connect(modern);
-    modern.state.set_nodes_digest(
+    connect(follower);
+    follower.state.set_nodes_digest(
       network::nodes_digest(machine.inputs().view.nodes()));
-    tell(modern);
+    tell(follower);
     return deliver();
   }
 
   static constexpr int instances = 20;
   network_agent server;
-  network_agent older;
-  network_agent modern;
+  network_agent witness;
+  network_agent follower;
   network::network_machine machine;
   /// What a restarted agent would load.
   network::network_view stored;
@@ -80,8 +82,6 @@ TEST_F(NetworkChangesTest, AChangedInstanceTravelsAlone) {
   auto sent = deliver().services(0);
   EXPECT_EQ(sent.instances_size(), 0);
   EXPECT_EQ(sent.removed_size(), 1);
-  EXPECT_EQ(hear(older).updates.back().services(0).instances_size(),
-            instances - 1);
   expect_equal_views();
 }
 
@@ -109,11 +109,9 @@ TEST_F(NetworkChangesTest, ChangesGiveWhatWholeServicesGive) {
 
 TEST_F(NetworkChangesTest, ANewLeaderSendsNodesOnlyIfTheyDiffer) {
   fail_over();
-  connect(older);
-  tell(older);
   EXPECT_EQ(reconnect().nodes_size(), 0);
   expect_equal_views();
-  bench.lose(modern.session);
+  bench.lose(follower.session);
   join("late");
   EXPECT_EQ(reconnect().nodes_size(), 4);
   expect_equal_views();

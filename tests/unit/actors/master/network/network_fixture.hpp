@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/network/address_plan.hpp"
+#include "runtime/network/network_changes.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/network/network_policy.hpp"
 #include "tests/unit/actors/master/sharing_fixture.hpp"
@@ -33,6 +34,16 @@ struct network_agent : peer {
   /// All that it has got, as sent.
   std::vector<network::Update> updates;
 
+  void take_service(const network::Service& sent) {
+    auto name = identity_of(sent.identity());
+    if (sent.is_change())
+      services.at(name) = network::apply_change(services.at(name), sent);
+    else if (sent.number() == 0)
+      services.erase(name);
+    else
+      services[name] = sent;
+  }
+
   void take(const network::Update& update) {
     EXPECT_LT(std::exchange(sequence, update.sequence()), update.sequence());
     updates.push_back(update);
@@ -58,8 +69,7 @@ struct network_agent : peer {
     for (const auto& tenant : update.tenants())
       tenants[tenant.tenant()] = tenant.number();
     for (const auto& one : update.services())
-      if ((services[identity_of(one.identity())] = one).number() == 0)
-        services.erase(identity_of(one.identity()));
+      take_service(one);
     for (const auto& client : update.served()) {
       EXPECT_TRUE(served.insert(identity_of(client)).second);
       EXPECT_TRUE(tenants.contains(client.tenant()));
@@ -74,8 +84,7 @@ struct network_agent : peer {
 /// given in Protobuf's text format.
 class ClusterNetworkTest : public SharingTest {
 protected:
-  explicit ClusterNetworkTest(uint32_t version = cluster_version)
-    : SharingTest({}, version), root(scheduler("*")) {
+  ClusterNetworkTest() : root(scheduler("*")) {
     add_tenant("alpha");
     add_tenant("bravo");
   }

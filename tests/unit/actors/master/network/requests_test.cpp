@@ -7,21 +7,6 @@ namespace agora::test {
 
 namespace {
 
-class OldNetworkTest : public ClusterNetworkTest {
-protected:
-  OldNetworkTest() : ClusterNetworkTest(17) {
-    // nop
-  }
-};
-
-TEST_F(OldNetworkTest, NeedsVersion18) {
-  EXPECT_THAT(configure(), HasSubstr("every master"));
-  EXPECT_EQ(silent_agent("a").sequence, 0U);
-  bench.machine().raise_version(18);
-  bench.commit_all();
-  EXPECT_EQ(configure(), "");
-}
-
 TEST_F(ClusterNetworkTest, IsNotEnabledOverAnOperatorsNetwork) {
   auto agent = silent_agent("a", "features: 'network:cluster'");
   EXPECT_THAT(configure(), HasSubstr("host-a has a CNI network"));

@@ -62,7 +62,7 @@ TEST_F(NetworkServiceTest, FollowsTasksWhileTheirSchedulerIsAway) {
   EXPECT_EQ(readiness(), "-");
 }
 
-TEST_F(NetworkServiceTest, APrimaryBringsASecondAddressAndWarnsOfOlderAgents) {
+TEST_F(NetworkServiceTest, APrimaryBringsASecondAddress) {
   put_service(root, "/db", "has_primary: true replicas_address: 1");
   store(root, "service/db:upgrade-the-masters-for-primary", "1");
   put_instance(root, "t1", "READY role: CLAIMANT");
@@ -74,11 +74,6 @@ TEST_F(NetworkServiceTest, APrimaryBringsASecondAddressAndWarnsOfOlderAgents) {
   EXPECT_EQ(db().instances(1).role(), network::InstanceRecord::REPLICA);
   set_status(root, server, "t2", "healthy: false");
   EXPECT_FALSE(db().instances(1).has_role());
-  client.state.mutable_condition()->set_addresses_used(1);
-  tell(client);
-  EXPECT_THAT(overview().DebugString(), HasSubstr("must be upgraded"));
-  client.state.mutable_condition()->set_knows_primaries(true);
-  tell(client);
   ASSERT_EQ(overview().services_size(), 1);
   EXPECT_EQ(overview().services(0).warnings_size(), 0);
 }

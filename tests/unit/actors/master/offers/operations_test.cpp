@@ -117,7 +117,6 @@ TEST_F(OperationsTest, AnAgentMustHaveRoomForItsTasksBesideItsReservations) {
     = resources_to_wire(amount_of("cpus:2"));
   auto request = attach_message("a1", 2, "cpus:3;mem:1024;disk:100");
   *request.mutable_attach()->add_tasks() = held;
-  request.mutable_attach()->set_process("p");
   bench.restart();
   auto session = bench.open();
   bench.from_agent(session, request);
@@ -258,27 +257,12 @@ TEST_F(OperationsTest, RefinedReservationsNeedTheCapability) {
   EXPECT_EQ(offer.resources(0).reservations_size(), 2);
 }
 
-class DiskUpgradeTest : public SharingTest {
-protected:
-  DiskUpgradeTest() : SharingTest({}, feature::disks.since - 1) {
-    // nop
-  }
-
-  void upgrade() {
-    bench.machine().raise_version(cluster_version);
-    bench.commit_all();
-  }
-};
-
-TEST_F(DiskUpgradeTest, AnAgentWithDisksWaitsForTheLastMaster) {
-  attach("a1", "cpus:1;disk[PATH:/p]:5");
-  EXPECT_THAT(told.at(0).refused().text(), testing::HasSubstr("upgraded"));
-  upgrade();
+TEST_F(SharingTest, AdmitsAnAgentWithAPathDisk) {
   EXPECT_EQ(total(attach("a1", "cpus:1;disk[PATH:/p]:5")),
             "cpus:1;disk[PATH:/p]:5");
 }
 
-TEST_F(DiskUpgradeTest, AReadOnlyVolumeWaitsForTheLastMaster) {
+TEST_F(SharingTest, LaunchesATaskWithAReadOnlyVolume) {
   auto agent = attach("a1", "cpus:1;disk:10");
   change(agent, operation::RESERVE, reserved("db", "disk:10"));
   change(agent, operation::CREATE, volume("v"));
@@ -290,10 +274,6 @@ TEST_F(DiskUpgradeTest, AReadOnlyVolumeWaitsForTheLastMaster) {
     ->mutable_disk()
     ->mutable_volume()
     ->set_mode(v1::Volume::RO);
-  accept(db, {reader});
-  EXPECT_EQ(orders(agent), words{});
-  upgrade();
-  bench.call(db.session, call_of(call::REVIVE, db.id));
   accept(db, {reader});
   EXPECT_EQ(orders(agent), words{"run t"});
 }

@@ -52,12 +52,5 @@ TEST_F(TaskChecksTest, InvalidCheckIsRefusedByField) {
               HasSubstr("interval"));
 }
 
-TEST_F(TaskChecksTest, AgentOfAnOlderVersionGetsNoTaskWithACheck) {
-  attach();
-  auto framework = subscribe();
-  launch(framework, {task});
-  EXPECT_THAT(news(framework).at(0).message(), HasSubstr("must be upgraded"));
-}
-
 } // namespace
 } // namespace agora::test

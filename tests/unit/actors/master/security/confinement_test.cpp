@@ -17,8 +17,7 @@ using testing::HasSubstr;
 
 class ConfinementTest : public master_test {
 protected:
-  explicit ConfinementTest(uint32_t version = cluster_version)
-    : master_test({}, version), root(subscribe()) {
+  ConfinementTest() : root(subscribe()) {
     bench.call(root.session, parse<call>("type: SUPPRESS"));
     create("alpha");
     create("bravo");
@@ -70,14 +69,6 @@ protected:
     read(session);
     return {session,
             all_events[session].at(0).subscribed().framework_id().value()};
-  }
-
-  peer attach_old() {
-    auto old = attach_message("old", 1, "cpus:4;mem:1024");
-    old.mutable_attach()->clear_confines();
-    auto session = bench.open();
-    bench.from_agent(session, old);
-    return {session, {}};
   }
 
   /// @param uses Each with its MiB.
@@ -151,13 +142,6 @@ TEST_F(ConfinementTest, RefusesMalformedChanges) {
   EXPECT_THAT(change("alpha", "privileged", "true"), HasSubstr("together"));
   EXPECT_THAT(change("alpha", "from_upgrade", "true"), HasSubstr("no setting"));
   EXPECT_THAT(change("alpha", "host_tmp", "true"), HasSubstr("--secure"));
-}
-
-TEST_F(ConfinementTest, AnOldAgentGetsNoConfinedTask) {
-  attach_old();
-  auto framework = subscribe_in("alpha");
-  launch(framework, "t");
-  EXPECT_THAT(news(framework).at(0).message(), HasSubstr("must be upgraded"));
 }
 
 TEST_F(ConfinementTest, AGrowingTaskDisplacesSandboxesButNoRetainedVolume) {
@@ -290,50 +274,6 @@ TEST_F(ConfinementTest, EachTenantHasKeysOfItsOwn) {
   subscribe_in("alpha", "k");
   EXPECT_EQ(key_in("alpha"), "k");
   EXPECT_NE(key_in("bravo"), "k");
-}
-
-class RetainedUpgradeTest : public ConfinementTest {
-protected:
-  RetainedUpgradeTest() : ConfinementTest(feature::retained_quota.since - 1) {
-    // nop
-  }
-};
-
-TEST_F(RetainedUpgradeTest, LogsRetainedVolumesOnceAllMastersKnowThem) {
-  auto agent = attach("a1");
-  report_disk(agent, {{"retained: '1'", 14}});
-  EXPECT_FALSE(has_room());
-  EXPECT_TRUE(record(agent).retained.empty());
-  bench.machine().raise_version(cluster_version);
-  bench.commit_all();
-  report_disk(agent, {{"retained: '1'", 14}});
-  EXPECT_EQ(record(agent).retained.size(), 1U);
-}
-
-class ConfinementUpgradeTest : public ConfinementTest {
-protected:
-  ConfinementUpgradeTest() : ConfinementTest(feature::confinement.since - 1) {
-    // nop
-  }
-};
-
-TEST_F(ConfinementUpgradeTest, ExemptsOnlyTheTenantsThatExist) {
-  EXPECT_EQ(exemptions("alpha"), 5U);
-  EXPECT_THAT(change("alpha", "bursting", "false"), HasSubstr("upgraded"));
-  bench.machine().raise_version(cluster_version);
-  bench.commit_all();
-  create("later");
-  EXPECT_EQ(exemptions("later"), 0U);
-  EXPECT_EQ(exemptions("bravo"), 5U);
-  bench.call(root.session,
-             parse<call>("type: REMOVE_CHILD remove_child {name: 'bravo'}"));
-  create("bravo");
-  bench.restart();
-  EXPECT_EQ(exemptions("bravo"), 0U);
-  attach_old();
-  auto framework = subscribe_in("alpha");
-  launch(framework, "t");
-  EXPECT_NE(find(framework, "t"), nullptr);
 }
 
 } // namespace

@@ -63,7 +63,7 @@ TEST_F(RotationPlannerTest, NamesTheNodesThatLagAndAsksTheAgents) {
   EXPECT_THAT(plan(Rotation::RENEW).waiting_for,
               ElementsAre(HasSubstr("s has a certificate"),
                           HasSubstr("b has a certificate"),
-                          HasSubstr("upgrade it")));
+                          HasSubstr("c has not reported yet")));
   EXPECT_THAT(plan(Rotation::RETIRE).agents_to_ask, ElementsAre(1, 2));
 }
 

@@ -12,8 +12,7 @@ class BatchedUpdatesTest : public master_test {
 protected:
   using lines = std::vector<std::string>;
 
-  explicit BatchedUpdatesTest(uint32_t version = cluster_version)
-    : master_test({}, version) {
+  BatchedUpdatesTest() {
     launch(framework, {command_task("t", "", "cpus:1;mem:64"),
                        command_task("u", "", "cpus:1;mem:64")});
     orders(agent);
@@ -120,24 +119,6 @@ TEST_F(BatchedUpdatesTest, FullEntryIsFollowedByAnother) {
   bench.commit_all();
   EXPECT_EQ(find(framework, "t")->status_uuid(),
             std::to_string(updates_per_entry));
-}
-
-class UnbatchedUpdatesTest : public BatchedUpdatesTest {
-protected:
-  UnbatchedUpdatesTest()
-    : BatchedUpdatesTest(feature::batched_updates.since - 1) {
-  }
-};
-
-TEST_F(UnbatchedUpdatesTest, EachUpdateHasItsOwnEntry) {
-  pipeline();
-  bench.hold_log = true;
-  auto both = life_of("t");
-  both.MergeFrom(life_of("u"));
-  bench.from_agent(agent.session, both);
-  EXPECT_EQ(bench.uncommitted(), 2U);
-  bench.commit_all();
-  EXPECT_EQ(states(framework), (lines{"t TASK_STARTING", "u TASK_STARTING"}));
 }
 
 } // namespace

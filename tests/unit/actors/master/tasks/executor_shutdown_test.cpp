@@ -21,10 +21,6 @@ using testing::StartsWith;
 
 class ExecutorShutdownTest : public master_test {
 protected:
-  explicit ExecutorShutdownTest(uint32_t version = cluster_version)
-    : master_test({}, version) {
-  }
-
   void shut_down(const std::string& executor) {
     auto stop = call_of(call::SHUTDOWN, framework.id);
     stop.mutable_shutdown()->mutable_agent_id()->set_value(agent.id);
@@ -246,19 +242,6 @@ TEST_F(ExecutorShutdownTest, AnEmptyIdDoesNotNameTheCommandTasks) {
   shut_down("");
   EXPECT_THAT(bench.take_refused(framework.session), testing::SizeIs(1));
   EXPECT_THAT(sent(), ElementsAre("run t"));
-}
-
-class UnloggedShutdownTest : public ExecutorShutdownTest {
-protected:
-  UnloggedShutdownTest() : ExecutorShutdownTest(feature::shutdowns.since - 1) {
-  }
-};
-
-TEST_F(UnloggedShutdownTest, OnlyItsKillsAreLoggedWhileAnOlderMasterMayFollow) {
-  auto task = run("t");
-  shut_down("e");
-  EXPECT_THAT(sent(), ElementsAre("run t", "end e", "kill"));
-  EXPECT_THAT(sent_after_failover({task}), ElementsAre("kill"));
 }
 
 } // namespace

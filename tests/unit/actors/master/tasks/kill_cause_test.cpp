@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/master/tasks/task_kills.hpp"
 #include "tests/unit/actors/master/sharing_fixture.hpp"
+#include "tests/unit/storage/cluster/cluster_fixture.hpp"
 
 namespace agora::test {
 
@@ -8,8 +10,7 @@ namespace {
 
 class KillCauseTest : public SharingTest {
 protected:
-  explicit KillCauseTest(uint32_t version = cluster_version)
-    : SharingTest({}, version) {
+  KillCauseTest() {
     launch(framework, "t");
   }
 
@@ -114,19 +115,21 @@ TEST_F(KillCauseTest, ATaskThatFailsDuringItsKillKeepsItsOwnReason) {
   EXPECT_EQ(last.reason(), memory);
 }
 
-class KillAtVersion11Test : public KillCauseTest {
-protected:
-  KillAtVersion11Test() : KillCauseTest(11) {
-    // nop
-  }
-};
-
-TEST_F(KillAtVersion11Test, LogsNoCauseAndStillNamesADrain) {
-  drain_until_deadline();
-  EXPECT_EQ(orders(agent), (words{"run t", "kill t"}));
-  EXPECT_FALSE(listed_cause().has_kind());
-  EXPECT_EQ(kills("unknown"), 1);
-  EXPECT_EQ(end_task().reason(), v1::TaskStatus::REASON_AGENT_DRAINING);
+TEST(StoredKillTest, WithoutACauseStillNamesADrain) {
+  cluster_fixture log;
+  log.version = 11;
+  log.accepted(cluster_fixture::founded());
+  auto agent = log.add_agent("a");
+  auto key = log.start(log.add_framework(), agent, "t");
+  cluster::Entry drain;
+  drain.mutable_maintenance_set()->mutable_agent_id()->set_value(agent.text());
+  drain.mutable_maintenance_set()->set_mode(session::SetMaintenance::DRAINING);
+  log.accepted(drain);
+  log.accepted(cluster_fixture::kill(key));
+  v1::TaskStatus end;
+  end.set_state(v1::TASK_KILLED);
+  explain_kill(*log.state.find_task(key), end);
+  EXPECT_EQ(end.reason(), v1::TaskStatus::REASON_AGENT_DRAINING);
 }
 
 } // namespace

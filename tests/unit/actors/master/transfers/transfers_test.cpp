@@ -33,10 +33,9 @@ protected:
   }
 
   peer join(const std::string& uid, const std::string& has,
-            const words& features = {"transfers", "rsync", "backups"},
+            const words& features = {"rsync", "backups"},
             const std::vector<session::HeldTask>& held = {}) {
     auto hello = message(uid, has, 1, held);
-    hello.mutable_attach()->set_confines(true);
     hello.mutable_attach()->mutable_isolation()->mutable_features()->Add(
       features.begin(), features.end());
     auto session = bench.open();
@@ -283,11 +282,10 @@ TEST_F(TransfersTest, QuotaCountsOnlyTheDiskTwice) {
 }
 
 TEST_F(TransfersTest, ARefusalSaysWhyEachAgentDoesNotFit) {
-  join("old", usual, {});
-  join("bare", usual, {"transfers"});
+  join("bare", usual, {});
   join("small", "cpus:4;disk:5;ports:[1-1]");
   auto said = start("volumes: 'v' ports: 1");
-  for (const auto* why : {"upgraded", "rsync", "no room for disk:10", "port 1"})
+  for (const auto* why : {"rsync", "no room for disk:10", "port 1"})
     EXPECT_THAT(said, HasSubstr(why));
   EXPECT_THAT(start("volumes: 'x'"), HasSubstr("no agent has"));
   EXPECT_EQ(start(), "");
@@ -326,9 +324,8 @@ TEST_F(TransfersTest, ADrainWaitsForItsMovesUnderANewLeaderToo) {
   ASSERT_EQ(drain(), "");
   bench.restart();
   offers.clear();
-  source
-    = join("a", text(record(source).info().resources()), {"transfers", "rsync"},
-           {held_task(owner.id, "t", v1::TASK_RUNNING)});
+  source = join("a", text(record(source).info().resources()), {"rsync"},
+                {held_task(owner.id, "t", v1::TASK_RUNNING)});
   target = join("b", usual);
   owner = enrol(owner.id);
   EXPECT_EQ(drain(), "");
@@ -474,17 +471,6 @@ TEST_F(TransfersTest, ATenantSeesOnlyItsOwn) {
     ASSERT_TRUE(answer.has_transfers()) << answer.error().text();
     EXPECT_EQ(answer.transfers().empty(), role == "other");
   }
-}
-
-class OldTransfersTest : public TransfersTest {
-protected:
-  OldTransfersTest() : TransfersTest({}, feature::transfers.since - 1) {
-  }
-};
-
-TEST_F(OldTransfersTest, WaitForAllMasters) {
-  EXPECT_THAT(start(), HasSubstr("every master"));
-  EXPECT_THAT(drain(), HasSubstr("every master"));
 }
 
 } // namespace
