@@ -10,9 +10,9 @@
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/contract/event_kinds.hpp"
 #include "runtime/contract/markers.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/mail_client.hpp"
 #include "runtime/json/json_value.hpp"
@@ -275,11 +275,9 @@ struct notifier {
     for (const auto& detail : event.details())
       if (detail.key() == "outcome")
         outcome = detail.value();
-    if (older_wording::means(codes::rollback_failed, event.message(), outcome))
+    if (outcome == codes::rollback_failed)
       return "rollback-failed";
-    return older_wording::means(codes::rolled_back, event.message(), outcome)
-             ? "rolled-back"
-             : "";
+    return outcome == codes::rolled_back ? "rolled-back" : "";
   }
 
   /// The history has what has happened between two polls, or two leaders.

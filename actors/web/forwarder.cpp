@@ -4,13 +4,25 @@
 
 #include "actors/web/api/answer_codec.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/json_value.hpp"
 
 namespace agora::web {
 
 namespace {
+
+/// Whether the leader's own router has answered that it has no such route. A
+/// scheduler behind it answers in JSON.
+bool lacks_route(const http_response& answer) {
+  if (answer.status != 404 || answer.body.starts_with('{'))
+    return false;
+  static_assert(this_release == 25, "only 0.24 sends this text without a code");
+  return field_value(answer.headers, codes::error_header)
+           == codes::unknown_request
+         || answer.body.starts_with("No such endpoint");
+}
 
 http_response sanitized(const std::string& origin, bool is_leader,
                         result<http_response> got) {
@@ -26,9 +38,7 @@ http_response sanitized(const std::string& origin, bool is_leader,
     return text_response(502, origin + " answered with the status "
                                 + std::to_string(got->status));
   // A client takes 404 as proof that what it deletes is gone.
-  if (is_leader && got->status == 404 && !got->body.starts_with('{')
-      && older_wording::means(codes::unknown_request,
-                              fail(errc::not_found, got->body)))
+  if (is_leader && lacks_route(*got))
     return coded_error(fail(errc::version_mismatch,
                             origin + " lacks this route; upgrade that node"));
   auto type = field_value(got->headers, "Content-Type");

@@ -35,4 +35,15 @@ inline std::string architecture_mismatch(const std::string& wanted) {
          + std::string{architecture_marker} + host_architecture();
 }
 
+/// The agent's architecture if `text` quotes a mismatch; otherwise empty.
+inline std::string architecture_in(std::string_view text) {
+  constexpr size_t name_bytes = 32;
+  auto at = text.rfind(architecture_marker);
+  if (at == std::string_view::npos)
+    return {};
+  auto name = text.substr(at + architecture_marker.size(), name_bytes);
+  return std::string{name.substr(
+    0, name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"))};
+}
+
 } // namespace agora

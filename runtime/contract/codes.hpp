@@ -12,7 +12,7 @@ namespace agora {
 /// A scheduler's warning about a definition, as a client keeps it.
 struct api_warning {
   std::string text;
-  /// Empty if it has none, or the scheduler is older.
+  /// Empty if it has none.
   std::string code;
   /// The key or the id that it is about.
   std::string subject;
@@ -68,19 +68,21 @@ inline constexpr const char* next_refused = "next_refused";
 inline constexpr const char* has_certificate = "has_certificate";
 
 // Errors.
+inline constexpr const char* unsupported_release = "unsupported_release";
 inline constexpr const char* unknown_request = "unknown_request";
 inline constexpr const char* drill_running = "drill_running";
 inline constexpr const char* unknown_time_zone = "unknown_time_zone";
 inline constexpr const char* task_not_running = "task_not_running";
 inline constexpr const char* lookup_failed = "lookup_failed";
 
-// These stay within a process.
+// This one stays within a process.
 inline constexpr const char* data_lost = "data_lost";
-inline constexpr const char* unknown_field = "unknown_field";
-inline constexpr const char* framework_ended = "framework_ended";
-inline constexpr const char* login_ended = "login_ended";
-inline constexpr const char* foreign_cluster = "foreign_cluster";
-inline constexpr const char* output_lost = "output_lost";
+
+// The end of a session or a subscription has no field for a code, so a part of
+// its text serves as one. Those who write and those who search it share these.
+inline constexpr const char* framework_ended_mark = " has ended";
+inline constexpr const char* foreign_cluster_mark = "of another cluster";
+inline constexpr const char* no_tls_mark = "has no TLS";
 
 /// Codes go in headers, so that Mesos' and Marathon's bodies keep their form.
 inline constexpr const char* error_header = "Agora-Code";

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/messaging/first_exchange.hpp"
 
+#include "runtime/contract/codes.hpp"
 #include "runtime/messaging/wire_format.hpp"
 
 #include <sys/socket.h>
@@ -20,9 +21,10 @@ result<bool> first_exchange::shake_hands() {
     auto is_done = connection_.tls->handshake(wire, reply);
     send_bytes(reply);
     if (!is_done)
-      return failure(errc::unauthenticated,
-                     "is not trusted, or of another cluster: "
-                       + text_of(is_done.error()));
+      return failure(errc::unauthenticated, std::string{"is not trusted, or "}
+                                              + codes::foreign_cluster_mark
+                                              + ": "
+                                              + text_of(is_done.error()));
     if (*is_done)
       return true;
     auto more = receive_bytes(SIZE_MAX);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/messaging/node_dialer.hpp"
 
+#include "runtime/contract/codes.hpp"
 #include "runtime/messaging/first_exchange.hpp"
 #include "runtime/messaging/relay_client.hpp"
 #include "runtime/messaging/wire_format.hpp"
@@ -54,8 +55,9 @@ dial_node(const node_address& to, const credentials_ptr& credentials,
       return dial_node(to, nullptr, connect_timeout, handshake_timeout);
     if (!*has_tls)
       return first.failure(errc::unauthenticated,
-                           "has no TLS; for a cluster without --secure, unset "
-                           "AGORA_CA_FILE and AGORA_TOKEN");
+                           std::string{codes::no_tls_mark}
+                             + "; for a cluster without --secure, unset "
+                               "AGORA_CA_FILE and AGORA_TOKEN");
     auto node = made.tls->peer();
     if (!node)
       return first.failure(errc::unauthenticated,

@@ -6,6 +6,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/messaging/first_exchange.hpp"
 #include "runtime/messaging/first_reachable.hpp"
@@ -114,10 +115,11 @@ public:
     auto has_tls = first_.shake_hands();
     if (!has_tls)
       return has_tls.error();
-    auto bad = !*has_tls ? fail(errc::unauthenticated, "it has no TLS")
-               : verifies
-                 ? check_relay_certificate(*connection_.tls, server_.host)
-                 : status{};
+    auto bad
+      = !*has_tls
+          ? fail(errc::unauthenticated, std::string{"it "} + codes::no_tls_mark)
+        : verifies ? check_relay_certificate(*connection_.tls, server_.host)
+                   : status{};
     return bad ? first_.failure(errc::unauthenticated,
                                 "is not trusted: " + text_of(bad))
                : bad;

@@ -84,6 +84,10 @@ struct pull_plan {
   bool resolves_tag = false;
 };
 
+/// The exit code of `agora-fetch image` if the registry lacks the image. It is
+/// 1 for any other failure.
+inline constexpr int missing_image_exit_code = 3;
+
 /// Has the task's own login for `agora-fetch image`, in base64.
 inline constexpr const char* pull_login_variable = "FETCH_LOGIN";
 

@@ -4,7 +4,7 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/security/cluster_key.hpp"
 
 namespace agora {
@@ -51,7 +51,7 @@ status explain_refusal(const pinned_token& token, const status& refusal) {
   if (has("certificate is not yet valid") || has("certificate has expired"))
     reason = "by this machine's clock the server's certificate is not valid; "
              "set the clock, as with `timedatectl set-ntp true`";
-  else if (older_wording::means(codes::foreign_cluster, refusal))
+  else if (has(codes::foreign_cluster_mark) || has(codes::no_tls_mark))
     reason = "the token is mistyped, of another cluster, or from before a key "
              "rotation; copy it again, or "
              + another;

@@ -5,7 +5,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 
@@ -378,7 +378,7 @@ void event_builder::add_transition(const task_transition& change) {
   if (change.to != v1::TASK_FINISHED)
     // The rest may quote a secret. Masters of all releases must keep the same
     // part, so this does not use the cause.
-    set_message(older_wording::exit_phrase(news.message()));
+    set_message(stored_wording::exit_phrase(news.message()));
   finish();
 }
 

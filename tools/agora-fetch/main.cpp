@@ -20,6 +20,7 @@
 #include "tools/agora-fetch/download_cache.hpp"
 #include "tools/agora-fetch/extraction.hpp"
 #include "tools/agora-fetch/image_pull.hpp"
+#include "tools/agora-fetch/pull_tools.hpp"
 #include "tools/agora-fetch/volume_runner.hpp"
 
 #include <sys/prctl.h>
@@ -48,6 +49,15 @@ int report(const status& err) {
   if (err)
     std::fprintf(stderr, "%s\n", printable(text_of(err)).c_str());
   return err ? 1 : 0;
+}
+
+int report_pull(const status& err) {
+  auto code = report(err);
+  // Registries say these of an image that they do not have.
+  return mentions(text_of(err), {"manifest unknown", "name unknown",
+                                 "access to the resource is denied"})
+           ? missing_image_exit_code
+           : code;
 }
 
 status become(const user_ids& user) {
@@ -189,7 +199,7 @@ int main(int count, char** arguments) {
     // A core dump would put the login on the disk.
     ::prctl(PR_SET_DUMPABLE, 0);
   }
-  return agora::report(agora::pull_image(
+  return agora::report_pull(agora::pull_image(
     agora::read_pull_plan({arguments, arguments + count}), login,
     std::string_view{arguments[count - 1]} == agora::stacks_layers_argument));
 }

@@ -34,6 +34,8 @@ std::string name_of_step(size_t number, const std::vector<std::string>& words) {
 
 } // namespace
 
+// The wording of a failure is part of the record's format: agents refuse a line
+// that they do not know, so `stored_wording::cause_in` reads this sentence.
 bool run_init_steps(launch_plan& plan, container_cgroups& cgroups,
                     task_streams& streams, start_failure& failure) {
   size_t number = 0;

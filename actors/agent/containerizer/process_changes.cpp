@@ -13,7 +13,8 @@
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
+#include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/shim/shim_record.hpp"
 
 namespace agora {
@@ -22,13 +23,17 @@ namespace {
 
 void helper_failed(containerizer_ptr self, const held_container& which,
                    const exit_status& how) {
+  v1::TaskCause cause;
+  if (how.how == exit_status::kind::signaled)
+    cause.set_signal(how.signal);
+  else if (how.code == missing_image_exit_code)
+    cause.set_kind(v1::TaskCause::IMAGE_MISSING);
   read_last_line(self, which,
-                 [self, how, id = which.what.container,
+                 [self, how, cause, id = which.what.container,
                   text = helper_failure(which)](const std::string& why) {
                    auto said
                      = why.empty() ? "the fetcher " + to_string(how) : why;
-                   phase_failed(self, id, text + said, false,
-                                older_wording::cause_in(text + said));
+                   phase_failed(self, id, text + said, false, cause);
                  });
 }
 
@@ -65,7 +70,7 @@ void start_failed(containerizer_ptr self, held_container& which,
   // The shim's record has only a sentence about an init step.
   if (how.step == to_string(shim::start_step::init))
     return phase_failed(self, id, valid_utf8(how.text), false,
-                        older_wording::cause_in(how.text));
+                        stored_wording::cause_in(how.text));
   std::error_code ignored;
   auto has_run = which.reattached
                  && (which.started

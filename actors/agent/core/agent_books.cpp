@@ -7,7 +7,7 @@
 #include "actors/agent/core/task_checks.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/check.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/framework_roles.hpp"
@@ -69,7 +69,7 @@ void use_mesos_form(const held_task& task, const std::string& ip,
       ->set_ip_address(ip);
   auto tells_exit = news.state() == v1::TASK_FINISHED;
   if (!tells_exit && !news.message().empty()) {
-    auto cause = older_wording::cause_of(news);
+    auto cause = stored_wording::cause_of(news);
     tells_exit = cause.step() == v1::TaskCause::COMMAND
                  && (cause.has_exit_code() || cause.has_signal());
   }

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/batch/exit_code.hpp"
 
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/node/node_program.hpp"
 
 #include <csignal>
@@ -12,7 +12,7 @@ namespace agora {
 int exit_code_of(const v1::TaskStatus& end) {
   if (end.state() == v1::TASK_FINISHED)
     return 0;
-  auto cause = older_wording::cause_of(end);
+  auto cause = stored_wording::cause_of(end);
   if (cause.exit_code() > 0 && cause.exit_code() <= UINT8_MAX)
     return cause.exit_code();
   if (cause.signal() > 0 && cause.signal() <= UINT8_MAX)

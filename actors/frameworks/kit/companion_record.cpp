@@ -4,7 +4,7 @@
 
 #include "actors/frameworks/kit/companion_name.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 
 namespace agora::kit {
 
@@ -61,7 +61,7 @@ void companion_record::driver_ended(const status& reason) {
   // The master's ERROR has no code, so only its text tells a teardown from a
   // takeover. The end of a child is reported instead.
   if (!child_.role().empty() || code_of(reason) != errc::conflict
-      || !older_wording::means(codes::framework_ended, reason))
+      || !text_of(reason).contains(codes::framework_ended_mark))
     return;
   state_ = presence::absent;
   commits_.write(key_, std::nullopt);

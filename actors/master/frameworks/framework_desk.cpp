@@ -3,6 +3,7 @@
 #include "actors/master/frameworks/framework_desk.hpp"
 
 #include "actors/master/frameworks/mesos_subscription.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
@@ -181,8 +182,8 @@ void framework_desk::dismiss(const framework_end& end) {
     refuse(session,
            record != nullptr && is_mesos_compatible(record->info)
              ? framework_removed_text
-             : "framework " + end.framework.text()
-                 + " has ended: " + end.reason,
+             : "framework " + end.framework.text() + codes::framework_ended_mark
+                 + ": " + end.reason,
            errc::conflict);
 }
 

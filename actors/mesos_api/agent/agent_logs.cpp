@@ -147,6 +147,8 @@ void write_log_page(json_stream& out, const polled_task& task) {
   out.object().key("cursor").text(to_text(page.next));
   out.key("more").boolean(page.more);
   out.key("ended").boolean(task.sandbox.has_ended && !page.more);
+  if (page.lost_bytes > 0)
+    out.key("lost_bytes").number(static_cast<double>(page.lost_bytes));
   if (task.error)
     out.key("error").text(text_of(task.error));
   auto is_binary = false;

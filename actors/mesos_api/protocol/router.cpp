@@ -3,6 +3,7 @@
 #include "actors/mesos_api/protocol/router.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/security/project_access.hpp"
 
 #include <cctype>
@@ -92,7 +93,10 @@ answer router::route(exchange& asked) {
   std::string text = is_help ? "Endpoints:" : "No such endpoint. There are:";
   for (const auto& one : routes_)
     text.append("\n/").append(one.pattern);
-  return text_response(is_help ? 200 : 404, text);
+  auto response = text_response(is_help ? 200 : 404, text);
+  if (!is_help)
+    response.headers.emplace_back(codes::error_header, codes::unknown_request);
+  return response;
 }
 
 http_response router::run(lane where, exchange asked, route_handler handle) {

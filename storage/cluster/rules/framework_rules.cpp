@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/contract/codes.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
 #include "storage/cluster/rules/nesting_rules.hpp"
@@ -20,7 +21,8 @@ result<const framework_record*> living(const cluster_state& state,
                 "framework " + id.text()
                   + " is not known to this cluster, or ended long ago");
   if (known->has_ended() || (known->is_ending() && !may_be_ending))
-    return fail(errc::conflict, "framework " + id.text() + " has ended");
+    return fail(errc::conflict,
+                "framework " + id.text() + codes::framework_ended_mark);
   return known;
 }
 

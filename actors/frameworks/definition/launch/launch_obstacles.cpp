@@ -3,7 +3,7 @@
 #include "actors/frameworks/definition/launch/launch_obstacles.hpp"
 
 #include "runtime/contract/backup_jobs.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -21,7 +21,7 @@ using sample_obstacles = std::vector<std::pair<std::string, std::string>>;
 
 const char* code_of_misfit(const v1::DemandStatus& fit) {
   for (const auto* code : {codes::no_agent, codes::unmet_needs})
-    if (older_wording::means(code, fit.message(), fit.code()))
+    if (fit.code() == code)
       return code;
   return codes::never_fits;
 }

@@ -3,7 +3,7 @@
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 
 #include "actors/frameworks/service/model/capacity.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,7 +33,7 @@ bool note_slow_failure(service_entry& service, timestamp worked_for) {
 v1::TaskCause cause_of(const FailureRecord& failure) {
   return failure.has_cause() && failure.cause_at() == failure.at()
            ? failure.cause()
-           : older_wording::cause_in(failure.message());
+           : stored_wording::cause_in(failure.message());
 }
 
 void note_crash(service_entry& service, const Spec& spec,

@@ -13,7 +13,7 @@
 #include "actors/frameworks/service/state/network_membership.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
 #include <algorithm>
@@ -283,7 +283,7 @@ void instance_tracker::note_failure(service_entry& service,
                       {"reason", task.failure_cause()},
                       {"host", record.host()},
                       {"slaveId", record.agent_id()}});
-  auto cause = older_wording::cause_of(update);
+  auto cause = stored_wording::cause_of(update);
   if (take_image_volumes(context_.table, service, record.config(), cause))
     return;
   if (finished
@@ -298,7 +298,7 @@ void instance_tracker::note_failure(service_entry& service,
   record_failure(
     service, record, task_id, state,
     unhealthy ? task.failure_cause() : short_message(update.message()),
-    unhealthy ? older_wording::cause_in(task.failure_cause()) : cause);
+    unhealthy ? stored_wording::cause_in(task.failure_cause()) : cause);
   if (auto wrong = wrong_architecture_of(update); !wrong.empty())
     note_mismatch(service, record.config(), std::move(wrong), context_.now);
   else

@@ -4,7 +4,7 @@
 
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 
 #include <algorithm>
 
@@ -60,8 +60,7 @@ void take_trial_answer(service_context& context,
   auto& one = service->instances.at(name.instance);
   // Any other error is about files, and implies that the task runs.
   if (!one.record.has_trial() || !one.is_available()
-      || older_wording::means(codes::task_not_running, answer.error(),
-                              answer.code()))
+      || answer.code() == codes::task_not_running)
     return;
   // An agent that was frozen may answer before it has noticed an exit, so it is
   // asked a second time.

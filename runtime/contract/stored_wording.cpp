@@ -1,59 +1,20 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/stored_wording.hpp"
 
-#include "runtime/base/architecture.hpp"
-
-#include <algorithm>
 #include <charconv>
 #include <csignal>
 #include <cstring>
+#include <optional>
 
-namespace agora::older_wording {
+namespace agora::stored_wording {
 
 namespace {
 
-/// `^` ties a phrase to the start of the text, and `$` to its end.
-bool has_phrase(std::string_view text, std::string_view phrase) {
-  if (phrase.starts_with('^'))
-    return text.starts_with(phrase.substr(1));
-  if (phrase.ends_with('$'))
-    return text.ends_with(phrase.substr(0, phrase.size() - 1));
-  return text.find(phrase) != std::string_view::npos;
-}
-
-constexpr std::pair<std::string_view, std::string_view> code_phrases[]{
-  {codes::rollback_failed, "cannot be rolled back"},
-  {codes::rolled_back, "rolled back"},
-  {codes::rolled_back, "rollback$"},
-  {codes::unknown_key, ": unknown key"},
-  {codes::unknown_key, "^/health: has no effect"},
-  {codes::looks_like_job, "this looks like a job"},
-  {codes::ignored_key, ": is ignored: "},
-  {codes::unknown_client, "only for jobs$"},
-  {codes::command_failed, "^command "},
-  {codes::command_failed, "^init step "},
-  {codes::quota_limit, "a quota limit"},
-  {codes::no_agent, "^no agent"},
-  {codes::unmet_needs, "has all it needs: "},
-  {codes::unknown_request, "URI not found$"},
-  {codes::unknown_request, "^No such endpoint"},
-  {codes::unknown_request, "^the master does not know this request"},
-  {codes::unknown_field, "^The field "},
-  {codes::task_not_running, "does not run"},
-  {codes::lookup_failed, "resolve"},
-  // This release sends no code with these either, so keep their wording.
-  {codes::framework_ended, " has ended"},
-  {codes::login_ended, "; log in again with "},
-  {codes::foreign_cluster, "of another cluster"},
-  {codes::foreign_cluster, "has no TLS"},
-  {codes::output_lost, "rotated away$"}};
-
-/// The first match decides. The shim and the fetcher of this release report
-/// failures to start only as text, so keep their wording.
+/// The first match decides.
 constexpr std::pair<v1::TaskCause::Kind, std::string_view> kind_phrases[]{
   {v1::TaskCause::OUT_OF_MEMORY, "it exceeded its memory limit"},
-  {v1::TaskCause::OUT_OF_MEMORY, "needs more memory than the task has$"},
+  {v1::TaskCause::OUT_OF_MEMORY, "needs more memory than the task has"},
   {v1::TaskCause::PORT_TAKEN, "is held by another process"},
   {v1::TaskCause::DATA_LOST, "no longer has the data"},
   {v1::TaskCause::NOT_EXECUTABLE, "cannot execute"},
@@ -95,21 +56,6 @@ std::optional<int> signal_number(std::string_view name) {
 
 } // namespace
 
-bool means(std::string_view code, std::string_view text,
-           std::string_view given) {
-  if (!given.empty())
-    return given == code;
-  if (code == codes::rolled_back && means(codes::rollback_failed, text))
-    return false;
-  return std::ranges::any_of(code_phrases, [&](const auto& row) {
-    return row.first == code && has_phrase(text, row.second);
-  });
-}
-
-bool means(std::string_view code, const status& error) {
-  return means(code, text_of(error), codes::of(error));
-}
-
 v1::TaskCause cause_in(std::string_view text) {
   v1::TaskCause cause;
   if (text.empty())
@@ -121,7 +67,7 @@ v1::TaskCause cause_in(std::string_view text) {
   else if (text.starts_with("cannot pull image"))
     cause.set_step(v1::TaskCause::PULL);
   for (const auto& [kind, phrase] : kind_phrases)
-    if (!cause.has_kind() && has_phrase(text, phrase))
+    if (!cause.has_kind() && text.contains(phrase))
       cause.set_kind(kind);
   if (auto word = word_after(text, "with status "))
     if (auto code = number(*word))
@@ -154,23 +100,4 @@ std::string exit_phrase(std::string_view text) {
   return {};
 }
 
-std::string architecture_in(std::string_view text) {
-  constexpr size_t name_bytes = 32;
-  auto at = text.rfind(architecture_marker);
-  if (at == std::string_view::npos)
-    return {};
-  auto name = text.substr(at + architecture_marker.size(), name_bytes);
-  return std::string{name.substr(
-    0, name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"))};
-}
-
-std::string withheld_in(std::string_view detail) {
-  return std::string{
-    detail.substr(std::min(detail.find("not offered"), detail.size()))};
-}
-
-bool is_cap_of(std::string_view cap, const std::string& role) {
-  return has_phrase(cap, " role " + role + " ");
-}
-
-} // namespace agora::older_wording
+} // namespace agora::stored_wording
