@@ -4,8 +4,8 @@
 # What `cmake --install` gives:
 #
 #   bin/                  the programs
-#   include/agora/        headers, under their paths from the root of this tree,
-#                         and what protoc has made, under agora/
+#   include/agora/        the public headers and what they include, under their
+#                         paths in this tree; generated ones under agora/
 #   lib/                  the libraries behind agora::framework and
 #                         agora::testing; libmesos.so, if there is a JDK
 #   lib/cmake/agora/      the CMake package
@@ -48,22 +48,11 @@ foreach(library ${libraries})
   # agora_runtime_base is agora::runtime_base for those who find the package.
   string(REGEX REPLACE "^agora_" "" exported ${library})
   set_target_properties(${library} PROPERTIES EXPORT_NAME ${exported})
-  get_target_property(folder ${library} SOURCE_DIR)
-  list(APPEND folders ${folder})
 endforeach()
-list(REMOVE_DUPLICATES folders)
-list(REMOVE_ITEM folders ${PROJECT_SOURCE_DIR}/proto)
 
-set(headers ${CMAKE_INSTALL_INCLUDEDIR}/agora)
-foreach(folder ${folders})
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${folder})
-  install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder}/
-          DESTINATION ${headers}/${folder} FILES_MATCHING PATTERN "*.hpp")
-endforeach()
-file(GLOB found CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/actors/*.hpp)
-install(FILES ${found} DESTINATION ${headers}/actors)
-install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/agora DESTINATION ${headers}
-        FILES_MATCHING PATTERN "*.pb.h")
+install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/install_headers.cmake)
+install(CODE "agora_install_headers([[${PROJECT_SOURCE_DIR}]]
+  [[${PROJECT_BINARY_DIR}/proto]] [[${CMAKE_INSTALL_INCLUDEDIR}/agora]])")
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         DESTINATION ${CMAKE_INSTALL_DATADIR}/agora/proto
         FILES_MATCHING PATTERN "*.proto")
