@@ -5,9 +5,9 @@ agora_library(actors/planning
           drill/drill_report.cpp drill/recovery_planner.cpp
           drill/server_losses.cpp drill/drill_judge.cpp drill/drill_survey.cpp
           rebalance/rebalance_planner.cpp rebalance/rebalance_requests.cpp
-          rebalance/rebalance_watch.cpp sizes/size_planner.cpp
-          sizes/size_survey.cpp volumes/move_requests.cpp
-          volumes/restore_planner.cpp volumes/target_planner.cpp
+          sizes/size_planner.cpp sizes/size_survey.cpp
+          volumes/move_requests.cpp volumes/restore_planner.cpp
+          volumes/target_planner.cpp
   DEPENDS agora::actors_allocator agora::actors_frameworks_kit_placement
           agora::actors_frameworks_service_names agora::actors_master_decisions
           agora::actors_scheduler_survey agora::planning_proto

@@ -5,8 +5,6 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/planning/agent_fit.hpp"
 #include "runtime/base/short_id.hpp"
-#include "runtime/contract/codes.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/json/json_codec.hpp"
 
 #include <algorithm>
@@ -34,11 +32,6 @@ status cluster_access::check_deadline() const {
     return {};
   return fail(errc::limit_reached, "this takes too long for a master; name a "
                                    "smaller group, or use the admin tool");
-}
-
-bool lacks_route(const status& error) {
-  return code_of(error) == errc::version_mismatch
-         || older_wording::means(codes::unknown_request, error);
 }
 
 result<std::string> absolute_id(const std::string& text) {

@@ -50,9 +50,6 @@ struct cluster_access {
   [[nodiscard]] status check_deadline() const;
 };
 
-/// Whether a scheduler has failed because its release lacks the route.
-bool lacks_route(const status& error);
-
 /// The absolute form of a user's id; "/" if it is empty.
 /// Fails: errc::invalid_config.
 result<std::string> absolute_id(const std::string& text);

@@ -5,7 +5,6 @@
 #include "actors/frameworks/service/framework_key.hpp"
 #include "actors/web/destinations.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/codes.hpp"
 #include "runtime/http/cluster_request.hpp"
 
 #include <atomic>
@@ -107,10 +106,6 @@ status scheduler_refusal(const http_response& response) {
   auto text = body ? (*body)["message"].text().substr(0, text_bytes) : "";
   if (text.empty())
     text = "HTTP status " + std::to_string(response.status);
-  // Only this code is passed on, because a tenant may have written the header.
-  if (field_value(response.headers, codes::error_header)
-      == codes::unknown_request)
-    return codes::error(errc::not_found, codes::unknown_request, text);
   return fail(response.status == 404   ? errc::not_found
               : response.status == 403 ? errc::permission_denied
               : response.status >= 500 ? errc::unreachable

@@ -41,7 +41,6 @@ cluster_copy::cluster_copy(const listings& from) : listed(from) {
     auto& agent = agents.emplace_back(copied_agent{&one, place_of(one)});
     agent.is_attached = one.state() == "attached";
     agent.use.active = !one.has_problem() && !one.has_maintenance();
-    has_holdings = has_holdings && one.has_holdings();
   }
   for (const auto& one : from.frameworks.frameworks())
     if (auto own = from.workloads.find(one.info().id().value());
@@ -53,7 +52,7 @@ cluster_copy::cluster_copy(const listings& from) : listed(from) {
   for (const auto& one : from.roles.roles()) {
     auto guarantees = quantities_from_wire(one.guarantees());
     auto limits = limits_from_wire(one.limits());
-    if (has_holdings && guarantees && limits)
+    if (guarantees && limits)
       roles[one.name()] = {.guarantees = *guarantees,
                            .limits = *limits,
                            .is_for_scheduler = is_scheduler_role(one.name())};

@@ -66,8 +66,6 @@ public:
   std::vector<copied_agent> agents;
   std::vector<copied_app> apps;
   role_configs roles;
-  /// False for a leader of an older release. `roles` is empty then.
-  bool has_holdings = true;
 
 private:
   void add_app(const session::FrameworkSummary& framework,

@@ -149,7 +149,7 @@ Diagnosis judge_zones(DrillInput input) {
   Diagnosis found;
   for (const auto& line : input.problems())
     add_finding(found, Finding::NOTE, "zone", "zones", line,
-                "Run `agora doctor` again once it is upgraded, and answers.");
+                "Run `agora doctor` again once it answers.");
   if (zones_in(input.agents()).size() > 1)
     examine_zones(input, found);
   else

@@ -87,12 +87,7 @@ void add_foreign_tasks(const cluster_copy& cluster, const scenario& what,
     if (!cluster.listed.workloads.contains(id))
       add("framework " + name_of(one), tasks[id]);
   }
-  if (cluster.has_holdings)
-    add("frameworks outside this tenant", hidden);
-  else
-    out.add_unjudged(
-      "quota, preemption and other frameworks' tasks: the leader "
-      "is of an older release");
+  add("frameworks outside this tenant", hidden);
 }
 
 void add_unsettled(const cluster_copy& cluster, Report& out) {
@@ -164,9 +159,6 @@ status lose_agents(const cluster_copy& cluster, const std::string& field,
 
 status change_quota(const cluster_copy& cluster,
                     const session::SetQuota& change, scenario& what) {
-  if (!cluster.has_holdings)
-    return fail(errc::version_mismatch,
-                "the leader is too old for a drill of quota; upgrade it");
   auto role = what.roles.find(change.role());
   if (role == what.roles.end() || change.role() == "*")
     return fail(errc::not_found,

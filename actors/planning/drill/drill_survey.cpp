@@ -25,11 +25,8 @@ result<drill::Workload> read_workload(const cluster_access& cluster,
   drill::Workload all;
   for (int pages = 0; pages < pages_limit; ++pages) {
     drill::Workload page;
-    auto bad = scheduler.read(
-      "GET", "/agora/workload?after=" + percent_encode(all.next()), page);
-    if (code_of(bad) == errc::not_found)
-      return fail(errc::not_found, "its scheduler is of an older release");
-    if (bad)
+    if (auto bad = scheduler.read(
+          "GET", "/agora/workload?after=" + percent_encode(all.next()), page))
       return bad;
     all.MergeFrom(page);
     if (!page.has_next())

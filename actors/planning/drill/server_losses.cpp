@@ -36,10 +36,7 @@ void judge_servers(const cluster_copy& cluster, const scenario& what,
       "replaced",
       left, servers.voters));
   for (const auto& [name, hosts] : servers.schedulers)
-    if (hosts.empty())
-      out.add_unjudged("the schedulers of framework " + name
-                       + ": an older release does not say where they run");
-    else if (count_left(hosts) == 0)
+    if (count_left(hosts) == 0)
       out.add_problems("framework " + name
                        + " loses all its schedulers: none of its lost "
                          "instances is replaced");

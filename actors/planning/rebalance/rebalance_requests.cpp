@@ -19,12 +19,8 @@ result<MovePlans> ask_of_plans(const scheduler_link& scheduler,
                                const char* method, const std::string& id,
                                std::string body = {}) {
   MovePlans stored;
-  auto bad = scheduler.read(method, "/agora/rebalance" + percent_encode(id),
-                            stored, std::move(body));
-  if (bad && lacks_route(bad))
-    return fail(errc::version_mismatch,
-                "the scheduler is too old to keep a rebalance; upgrade it");
-  if (bad)
+  if (auto bad = scheduler.read(method, "/agora/rebalance" + percent_encode(id),
+                                stored, std::move(body)))
     return bad;
   return stored;
 }
@@ -45,6 +41,14 @@ result<session::FrameworkSummary> owner_of_apps(const cluster_access& cluster) {
     if (one.info().id().value() == (*info)["frameworkId"].text())
       return one;
   return fail(errc::not_found, "the masters do not list the scheduler");
+}
+
+/// @param app An item of GET /agora/moves.
+std::map<std::string, std::string> agents_by_instance(const json_value& app) {
+  std::map<std::string, std::string> agents;
+  for (const auto& instance : app["instances"].items())
+    agents[instance["instance"].text()] = instance["agentId"].text();
+  return agents;
 }
 
 /// @param app An item of GET /agora/moves.
@@ -87,22 +91,10 @@ const char* state_of_move(const MovePlan& plan, uint32_t index) {
 
 } // namespace
 
-std::map<std::string, std::string> agents_by_instance(const json_value& app) {
-  std::map<std::string, std::string> agents;
-  for (const auto& instance : app["instances"].items())
-    agents[instance["instance"].text()] = instance["agentId"].text();
-  return agents;
-}
-
 result<MovePlans> plan_rebalance(const cluster_access& cluster,
                                  const std::string& id) {
   auto listed = cluster.apps.get("/agora/moves" + percent_encode(id));
-  if (!listed && lacks_route(listed.error()))
-    return fail(errc::version_mismatch,
-                "the scheduler is too old to rebalance; upgrade it");
   auto stored = listed ? read_rebalance(cluster.apps, id) : listed.error();
-  if (!stored && code_of(stored.error()) == errc::version_mismatch)
-    stored = MovePlans{};
   session::ToolRequest request;
   request.mutable_get_agents()->set_detailed(true);
   auto agents = stored ? cluster.ask(request) : stored.error();

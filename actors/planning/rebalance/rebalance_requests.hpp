@@ -9,7 +9,7 @@
 
 // Plans a rebalance, and hands it to the service scheduler, which carries it
 // out. Each `id` is absolute, and names an app, a pod or a group. All fail with
-// errc::not_found for the id, and errc::version_mismatch for an old scheduler.
+// errc::not_found for the id.
 
 namespace agora::planning {
 
@@ -35,8 +35,5 @@ void update_plans(service::MovePlans& plans, const service::MovePlans& stored);
 
 Rebalance describe_rebalance(const service::MovePlans& plans,
                              const std::string& id);
-
-/// The instances' agents, in an item of GET /agora/moves.
-std::map<std::string, std::string> agents_by_instance(const json_value& app);
 
 } // namespace agora::planning

@@ -67,8 +67,7 @@ status load_users(const cluster_access& cluster,
     };
     if (auto bad = load("/agora/volume-users", to.users))
       return bad;
-    if (auto bad = load("/agora/job-volumes", to.jobs);
-        bad && !lacks_route(bad))
+    if (auto bad = load("/agora/job-volumes", to.jobs))
       return bad;
   }
   return {};

@@ -52,10 +52,8 @@ void demand_proof(const restore_order& order, const json_value& data,
   using cluster::Transfer;
   constexpr double longest_proof_seconds = 1e9;
   auto is_dump = data["isDump"].is_true();
-  // An older scheduler names no timeout, and would not resume its backups.
-  if (auto seconds = data["timeoutSeconds"].number();
-      seconds > 0 && !data["isIdle"].is_true()
-      && (is_dump || !order.is_one_of_many)) {
+  if (!data["isIdle"].is_true() && (is_dump || !order.is_one_of_many)) {
+    auto seconds = data["timeoutSeconds"].number();
     wanted.set_proof(is_dump ? Transfer::LOAD : Transfer::START);
     wanted.set_proof_ns(static_cast<int64_t>(
       std::min(seconds, longest_proof_seconds) * std::nano::den));
@@ -77,8 +75,7 @@ restore_wish wish_of_instance(const std::string& app, const json_value& data,
       }
     wish.volumes.push_back(std::move(own));
   }
-  // The job's lineage is all that an older scheduler has kept of a lost
-  // reservation.
+  // Earlier releases stored only the job's lineage of a lost reservation.
   if (!wish.volumes.empty()
       && service::parse_task_id(wish.volumes[0].persistence_id).service == app)
     wish.reservations.push_back(wish.lineage);

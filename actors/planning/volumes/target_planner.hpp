@@ -26,8 +26,8 @@ struct target_planner {
 
   /// A volume, and those on its agent that an app or a job needs together with
   /// it.
-  /// @param whole_folders Keeps /shop/a and /shop/b together too, because an
-  ///        older scheduler does not say which volumes its jobs need.
+  /// @param whole_folders Keeps /shop/a and /shop/b together too, because a
+  ///        project that is down has no app or job that names them.
   wanted_transfer group_of(const session::VolumeList::Volume& first,
                            bool whole_folders = false) const;
 

@@ -124,11 +124,6 @@ TEST_F(DrillTest, NamesSleepingApps) {
   EXPECT_THAT(drill().unjudged(), ElementsAre(HasSubstr("/wiki")));
 }
 
-TEST_F(DrillTest, SaysWhatAnOlderLeaderDoesNotTell) {
-  agent(0).clear_holdings();
-  EXPECT_THAT(drill().unjudged(), ElementsAre(HasSubstr("older release")));
-}
-
 class ServerDrillTest : public DrillTest {
 public:
   Report judge(const server_hosts& servers) const {

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/planning/rebalance/rebalance_watch.hpp"
+#include "actors/frameworks/service/rebalance/plan_driver.hpp"
+#include "actors/planning/rebalance/rebalance_requests.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/client/planning_access.hpp"
 #include "tools/agora/client/planning_client.hpp"
@@ -18,13 +19,20 @@ status await_rebalance(const planning::scheduler_link& scheduler,
                        const std::string& id, service::MovePlans& plans) {
   using namespace std::chrono;
   constexpr milliseconds poll_interval{200};
-  planning::rebalance_watch watch{scheduler, id};
+  constexpr minutes silence_limit{2};
+  auto heard = steady_clock::now();
   std::map<std::string, uint32_t> shown;
   for (; std::ranges::any_of(plans.apps(), service::is_open);
        std::this_thread::sleep_for(poll_interval)) {
-    auto now = floor<milliseconds>(steady_clock::now().time_since_epoch());
-    if (auto bad = watch.poll(plans, now.count()))
-      return bad;
+    auto stored = read_rebalance(scheduler, id);
+    if (stored || code_of(stored.error()) == errc::not_found) {
+      planning::update_plans(plans, stored ? *stored : service::MovePlans{});
+      heard = steady_clock::now();
+    } else if (steady_clock::now() - heard >= silence_limit) {
+      return fail(errc::timeout,
+                  "the rebalance may go on, but its scheduler does not answer: "
+                    + text_of(stored.error()));
+    }
     for (const auto& plan : plans.apps())
       if (is_open(plan) && plan.starts() > 0
           && std::exchange(shown[plan.id()], plan.done() + 1) <= plan.done())
@@ -95,8 +103,7 @@ struct rebalance_call {
                         : is_planned.error();
     auto plans = plan_rebalance(cluster, id);
     auto bad = plans ? start_rebalance(cluster.apps, id, *plans) : status{};
-    // The watch makes the moves for a scheduler that is too old to keep them.
-    return bad && code_of(bad) != errc::version_mismatch ? bad : plans;
+    return bad ? bad : plans;
   }
 
   result<service::MovePlans> run(const std::string& id) {
