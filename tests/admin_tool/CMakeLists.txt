@@ -1,5 +1,5 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-foreach(suite connections exit_status history_filters large_sites older_scheduler)
+foreach(suite connections exit_status history_filters large_sites unknown_keys)
   agora_suite(admin_tool.${suite})
 endforeach()

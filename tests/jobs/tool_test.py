@@ -132,17 +132,6 @@ class JobCommandsTest(ToolTest):
         self.agora(f"job run /once --wait {flag}")
         self.assertEqual(self.states("/once"), ["SUCCEEDED"])
 
-    def test_an_older_scheduler_has_no_jobs(self):
-        flag = self.proxy(
-            lambda path, *answer: (404, b'{"message": "URI not found"}')
-            if path.startswith("/agora/job") else answer)
-        self.agora(f"events {flag}")
-        self.agora(f"export --out old {flag}")
-        self.assertNotIn("jobs", (self.directory / "old/site.yaml").read_text())
-        for line in "job list", "apply -":
-            self.assertIn("too old for jobs", self.agora(
-                f"{line} {flag}", 1, "{kind: job, id: a, cmd: date}"))
-
     def test_parameters_indexes_and_events(self):
         self.deploy("/greet", 'echo "$WHO" $AGORA_JOB_INDEX', array=2,
                     parameters={"WHO": "nobody"})

@@ -23,7 +23,7 @@ agora_library(tools/agora_views
 agora_library(tools/agora_site
   SOURCES site/master_objects.cpp site/site_edits.cpp site/site_planner.cpp
           site/dependency_graph.cpp site/site_reader.cpp site/site_writer.cpp
-          site/running_totals.cpp site/key_check.cpp site/key_probe.cpp site/volume_objects.cpp
+          site/running_totals.cpp site/key_check.cpp site/volume_objects.cpp
   DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
           agora::actors_planning
           agora::storage_cluster agora::actors_frameworks_job_model)

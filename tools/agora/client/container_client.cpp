@@ -226,8 +226,7 @@ raw_terminal::~raw_terminal() {
 }
 
 result<node_address> agent_http_address(cluster_client& cluster,
-                                        const v1::AgentID& agent,
-                                        const char* feature) {
+                                        const v1::AgentID& agent) {
   session::ToolRequest request;
   *request.mutable_get_agents()->add_only() = agent;
   request.mutable_get_agents()->set_detailed(true);
@@ -236,14 +235,11 @@ result<node_address> agent_http_address(cluster_client& cluster,
   if (!answer)
     return answer.error();
   for (const auto& found : answer->agents().agents())
-    if (found.http_port() != 0 && found.has_isolation()
-        && (feature == nullptr
-            || std::ranges::count(found.isolation().features(), feature) > 0))
+    if (found.http_port() != 0 && found.has_isolation())
       return node_address{found.info().hostname(),
                           static_cast<uint16_t>(found.http_port())};
-  return fail(errc::unreachable,
-              "agent " + agent.value()
-                + " is not attached, has no HTTP port, or must be upgraded");
+  return fail(errc::unreachable, "agent " + agent.value()
+                                   + " is not attached, or has no HTTP port");
 }
 
 status send_input(const node_address& agent, const v1::ContainerID& container,

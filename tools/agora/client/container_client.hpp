@@ -35,11 +35,9 @@ private:
 };
 
 /// Where an agent has its HTTP API.
-/// @returns errc::unreachable if it is not attached, has none, or lacks
-/// `feature`.
+/// @returns errc::unreachable if it is not attached, or has none.
 result<node_address> agent_http_address(cluster_client& cluster,
-                                        const v1::AgentID& agent,
-                                        const char* feature = nullptr);
+                                        const v1::AgentID& agent);
 
 /// Posts to an agent with its ticket. Any status but 200 is an error.
 result<std::string> call_agent(const node_address& agent, std::string body,

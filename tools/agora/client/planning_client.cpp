@@ -49,14 +49,11 @@ result<bool> plan_at_leader(const tool_settings& tool, cluster_client& masters,
     return bad ? result<bool>{bad} : true;
   }
   auto body = response ? parse_json(response->body) : response.error();
-  auto code
-    = !response ? code_of(response.error())
-      : body
-        ? parse_errc((*body)["code"].text()).value_or(errc::version_mismatch)
-        : errc::version_mismatch;
+  const std::optional<errc> code
+    = body ? parse_errc((*body)["code"].text()) : code_of(body.error());
   auto text = body ? (*body)["message"].text() : text_of(body.error());
   if (code == errc::conflict)
-    return fail(code, text);
+    return fail(errc::conflict, text);
   if (call.is_change && (code == errc::timeout || code == errc::io_failed))
     return fail(errc::timeout,
                 text + "; the change may or may not have been applied");

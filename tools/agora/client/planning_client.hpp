@@ -20,8 +20,8 @@ struct planning_call {
 /// Has the leader decide, so that the tool's release does not matter. Only its
 /// answer and its errc::conflict are final, and errc::timeout for a change.
 /// @returns false if the caller must plan with actors/planning itself: the
-///          leader is older, has no HTTP port, is at a limit, or has refused a
-///          field, which the tool then names by its flag.
+///          leader has no HTTP port, is at a limit, or has refused a field,
+///          which the tool then names by its flag.
 result<bool> plan_at_leader(const tool_settings& tool, cluster_client& masters,
                             const planning_call& call,
                             google::protobuf::Message& answer);

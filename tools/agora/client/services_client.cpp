@@ -6,7 +6,6 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/markers.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
@@ -62,9 +61,7 @@ status refusal_of(const http_response& response) {
       text += std::exchange(separator, "; ") + detail["path"].text() + ": "
               + error.text();
   if (response.status == 404)
-    return codes::error(
-      errc::not_found,
-      std::string{field_value(response.headers, codes::error_header)}, text);
+    return fail(errc::not_found, text);
   auto did_nothing = !field_value(response.headers, "Retry-After").empty();
   return fail(did_nothing ? errc::unreachable : errc::conflict, text);
 }
@@ -216,9 +213,6 @@ services_client::try_once(http_request request,
       return located.error();
     url_ = *located;
   }
-  auto is_for_jobs = request.target.starts_with("/agora/job")
-                     || request.target.starts_with("/agora/runs");
-  auto is_for_backfills = request.target.starts_with("/agora/backfills");
   request.target.insert(0, url_);
   if (!idempotency_key_.empty())
     request.headers.emplace_back("Idempotency-Key", idempotency_key_);
@@ -249,12 +243,6 @@ services_client::try_once(http_request request,
   print_warnings(response->headers);
   if (response->status == 503 && repeats_changes_)
     return fail(errc::unreachable, text_of(refusal_of(*response)));
-  if ((is_for_jobs || is_for_backfills) && response->status == 404
-      && older_wording::means(codes::unknown_request, refusal_of(*response)))
-    return fail(
-      errc::version_mismatch,
-      fmt::format("the scheduler is too old for {}; upgrade and restart it",
-                  is_for_jobs ? "jobs" : "backfills"));
   if (response->status / 100 != 2)
     return refusal_of(*response);
   return response;

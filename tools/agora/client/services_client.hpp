@@ -32,8 +32,7 @@ public:
   };
 
   /// Prints the API's warnings on standard error. Fails: errc::not_found,
-  /// errc::unreachable, errc::version_mismatch if it is too old for jobs, or
-  /// errc::conflict with what the API refused.
+  /// errc::unreachable, or errc::conflict with what the API refused.
   result<answer> ask(const std::string& method, const std::string& path,
                      const json_value& body = {});
 

@@ -4,7 +4,6 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/messaging/relay_client.hpp"
@@ -82,10 +81,9 @@ result<std::string> sso_client::find_url() const {
     return text.substr(at + login_url_mark.size());
   if (!got && code_of(got.error()) == errc::unreachable)
     return got.error();
-  return fail(errc::unreachable,
-              to_string(masters_.front())
-                + " offers no login; is it upgraded, and is the CA its own? "
-                + text);
+  return fail(errc::unreachable, to_string(masters_.front())
+                                   + " offers no login; is the CA its own? "
+                                   + text);
 }
 
 result<json_value> sso_client::ask(const char* method, const std::string& route,
@@ -133,9 +131,8 @@ result<json_value> sso_client::post_within(std::chrono::milliseconds timeout,
 
 result<std::string> sso_client::await_id_token(const json_value& device,
                                                const std::string& verifier) {
-  json_object proof{{"device_code", device["device_code"]}};
-  if (!verifier.empty())
-    proof.emplace_back("code_verifier", verifier);
+  const json_object proof{{"device_code", device["device_code"]},
+                          {"code_verifier", verifier}};
   auto interval = seconds_in(device["interval"], 5, 60);
   auto deadline = std::chrono::steady_clock::now()
                   + seconds_in(device["expires_in"], 600, 1800);
@@ -165,11 +162,6 @@ result<std::vector<std::string>> sso_client::log_in() {
   auto verifier = encode_hex(secure_random(verifier_bytes));
   auto device = post_within(timeout_, "device",
                             {{"code_challenge", code_challenge_of(verifier)}});
-  // An older master refuses the field.
-  if (!device && older_wording::means(codes::unknown_field, device.error())) {
-    verifier.clear();
-    device = post_within(timeout_, "device", {});
-  }
   if (auto bad = device ? show_device_code(*device) : device.error())
     return bad;
   auto id_token = await_id_token(*device, verifier);

@@ -39,7 +39,7 @@ private:
                                  const json_object& body);
 
   /// @param device The provider's device authorization response.
-  /// @param verifier Of its challenge; empty if it had none.
+  /// @param verifier Of its challenge.
   result<std::string> await_id_token(const json_value& device,
                                      const std::string& verifier);
 

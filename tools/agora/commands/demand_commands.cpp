@@ -102,7 +102,7 @@ std::string add_previews(const tool_settings& settings, json_value& plan) {
     auto bad = from_json(to_json(written), demand);
     auto preview
       = bad ? result<session::DemandPreview>{bad} : previewer.ask(demand);
-    // The plan is of use even so, as with an older master.
+    // The plan is of use even so.
     if (!preview) {
       report(fail(errc::conflict, "cannot tell what would be preempted: "
                                     + text_of(preview.error())));

@@ -5,7 +5,6 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/output/work/network_views.hpp"
@@ -38,10 +37,6 @@ template <class Answer>
 result<Answer> ask_network(cluster_client& client,
                            const session::ToolRequest& request) {
   auto response = client.ask(request);
-  if (!response
-      && older_wording::means(codes::unknown_request, response.error()))
-    return fail(errc::version_mismatch, "the leading master is too old for the "
-                                        "cluster network; upgrade the masters");
   if (!response)
     return response.error();
   Answer answer;

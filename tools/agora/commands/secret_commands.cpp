@@ -55,11 +55,6 @@ result<session::TaskList> outdated_tasks(cluster_client& cluster,
   auto answer = cluster.ask(std::move(request));
   if (!answer)
     return answer.error();
-  if (const auto& tasks = answer->tasks().tasks();
-      !tasks.empty() && tasks[0].changed_secrets().empty())
-    return fail(errc::version_mismatch,
-                "the leader is too old to know which apps use a secret; use "
-                "`agora app restart`");
   return answer->tasks();
 }
 

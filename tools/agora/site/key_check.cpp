@@ -4,6 +4,10 @@
 
 #include "actors/frameworks/definition/published_keys.hpp"
 #include "actors/frameworks/service/codec/definition_kind.hpp"
+#include "runtime/base/words.hpp"
+
+#include <map>
+#include <set>
 
 namespace agora {
 
@@ -60,21 +64,17 @@ struct key_comparison {
 } // namespace
 
 status check_scheduler_keys(const json_value& definitions,
-                            const result<json_value>& published,
-                            const key_probe::dry_run& ask) {
-  if (published && (*published)["app"].is<json_array>()) {
-    key_comparison keys{*published};
-    keys.add(definitions);
-    return check_none_ignored(keys.ignored);
-  }
-  key_probe probe;
-  probe.add(definitions);
-  return probe.check([&](const json_value& request) {
-    // The user must not wait twice for a scheduler that is down.
-    return !published && code_of(published.error()) == errc::unreachable
-             ? published
-             : ask(request);
-  });
+                            const result<json_value>& published) {
+  if (!published)
+    return published.error();
+  key_comparison keys{*published};
+  keys.add(definitions);
+  if (keys.ignored.empty())
+    return {};
+  return fail(errc::version_mismatch,
+              "the scheduler is too old for the key "
+                + join_words({keys.ignored.begin(), keys.ignored.end()}, " or ")
+                + "; finish the upgrade, or use --force to deploy without it");
 }
 
 } // namespace agora

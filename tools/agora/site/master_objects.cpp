@@ -229,17 +229,10 @@ private:
     policy.set_role(edit.object.id);
     if (!policy.privileged())
       policy.clear_privileged();
-    // Older masters refuse the names of these fields.
-    auto notifies = !policy.notify_hosts().empty() || has_notify_hosts_;
-    auto has_drivers = !policy.volume_drivers().empty() || has_volume_drivers_;
-    auto has_caps = policy.has_max_priority() || has_priority_caps_;
     const auto& type = *session::TaskPolicy::descriptor();
     for (int i = 0; i < type.field_count(); ++i)
       if (const auto& name = type.field(i)->name();
-          name != "role" && name != "from_upgrade"
-          && (name != "max_priority" || has_caps)
-          && (name != "volume_drivers" || has_drivers)
-          && (name != "notify_hosts" || notifies))
+          name != "role" && name != "from_upgrade")
         change.add_fields(name);
     note(edit.object, check_policy(policy));
     note(edit.object, check_changed_fields(change));
@@ -290,12 +283,6 @@ private:
 
   master_facts facts_;
   bool force_;
-  bool has_priority_caps_ = std::ranges::any_of(
-    facts_.policies, &session::TaskPolicy::has_max_priority);
-  bool has_notify_hosts_ = std::ranges::any_of(
-    facts_.policies, &session::TaskPolicy::notify_hosts_size);
-  bool has_volume_drivers_ = std::ranges::any_of(
-    facts_.policies, &session::TaskPolicy::volume_drivers_size);
   role_configs before_;
   role_configs after_;
   /// What the masters have and the site has not named yet, by name.

@@ -5,7 +5,6 @@
 #include "actors/frameworks/definition/api/object_change.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "tools/agora/site/key_check.hpp"
 #include "tools/agora/site/running_totals.hpp"
@@ -88,8 +87,7 @@ struct site_planner {
       plan.errors.push_back(place_of(tenant) + text);
     // The scheduler of apps knows no jobs, and takes their ids for typos.
     for (const auto& warning : plan.api_warnings)
-      if (older_wording::means(codes::unknown_client, warning.text,
-                               warning.code)
+      if (warning.code == codes::unknown_client
           && std::ranges::any_of(wanted_jobs[tenant], [&](const auto& job) {
                return std::ranges::count(split_words(warning.text, " ,;"),
                                          job.id)
@@ -288,11 +286,8 @@ struct site_planner {
         definitions.push_back(one.fields);
     if (definitions.empty())
       return;
-    auto published = ask.list_keys ? ask.list_keys(scheduler.asked)
-                                   : result<json_value>{json_value{}};
-    if (auto old
-        = check_scheduler_keys(std::move(definitions), published,
-                               std::bind_front(ask.dry_run, scheduler.asked)))
+    if (auto old = check_scheduler_keys(std::move(definitions),
+                                        ask.list_keys(scheduler.asked)))
       plan.errors.push_back(place_of(scheduler.tenant) + text_of(old));
   }
 

@@ -28,8 +28,8 @@ struct scheduler_queries {
   std::function<result<site_objects>(const std::string& tenant)> list_jobs;
   /// Asks the masters.
   std::function<result<session::AgentList>()> list_agents = {};
-  /// GET /agora/keys. If unset, dry runs find the keys.
-  std::function<result<json_value>(const std::string& tenant)> list_keys = {};
+  /// GET /agora/keys.
+  std::function<result<json_value>(const std::string& tenant)> list_keys;
 };
 
 /// One request to the scheduler of its objects.

@@ -143,7 +143,7 @@ site_files render_site(const site_objects& objects, const std::string& tenant) {
   json_value marker = json_object{{"kind", "site"}, {"format", site_format}};
   if (!tenant.empty())
     marker.set("tenant", tenant);
-  // Without jobs, older versions can still read the site.
+  // `apply --prune` deletes jobs only if the site has this key.
   if (std::ranges::count(objects, "job", &site_object::kind) > 0)
     marker.set("jobs", true);
   site_files files{{site_marker, to_yaml(marker)}};

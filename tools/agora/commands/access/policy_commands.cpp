@@ -116,12 +116,7 @@ tool_exit set_policy(access_call& call) {
   if (!change)
     return report(change.error());
   session::ToolRequest request;
-  // Older masters know only this request.
-  if (!change->policy().users().empty()
-      && change->fields_size() == std::ssize(policy_user_fields))
-    *request.mutable_set_policy() = change->policy();
-  else
-    *request.mutable_change_policy() = std::move(*change);
+  *request.mutable_change_policy() = std::move(*change);
   return call.change(std::move(request),
                      "the task policy of role " + call.with.name + " is set");
 }

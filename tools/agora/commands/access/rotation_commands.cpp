@@ -139,8 +139,7 @@ result<session::SecurityStatus> ask_security(cluster_client& cluster) {
   if (!answer)
     return answer.error();
   if (!answer->status().has_security())
-    return fail(errc::conflict,
-                "the leader runs without --secure, or is of an older release");
+    return fail(errc::conflict, "the leader runs without --secure");
   return answer->status().security();
 }
 

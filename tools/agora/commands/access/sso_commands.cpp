@@ -4,7 +4,6 @@
 
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/cluster_key.hpp"
 #include "runtime/security/sso_clients.hpp"
@@ -257,7 +256,7 @@ status end_saved_login(const tool_settings& tool) {
     done = cluster.ask(request);
   // The code is another if some master is down, and one refusal is proof
   // enough.
-  if (done || older_wording::means(codes::login_ended, done.error()))
+  if (done || text_of(done.error()).contains(login_renewal_hint))
     return {};
   return fail(code_of(done.error()),
               "the login is forgotten here, but may stay valid until it "

@@ -215,20 +215,9 @@ tool_exit create_token(access_call& call) {
                        + with.project);
   if (with.ttl)
     wanted.set_ttl_ns(std::chrono::nanoseconds{*with.ttl}.count());
-  auto wanted_project = wanted.project();
   auto made = call.cluster.ask(std::move(request));
   if (!made)
     return report(made.error());
-  // An older leader ignores the project, and has made a token for much more.
-  if (const auto& got = made->token().principal();
-      got.project() != wanted_project) {
-    session::ToolRequest revocation;
-    revocation.set_revoke(got.id());
-    static_cast<void>(call.cluster.ask(std::move(revocation)));
-    return report(
-      fail(errc::version_mismatch,
-           "tokens for a project need every master to be upgraded"));
-  }
   if (call.tool.json())
     return print_json(made->token());
   std::fputs(principal_line(made->token().principal()).c_str(), stderr);
@@ -252,7 +241,8 @@ tool_exit revoke_token(access_call& call) {
     return report(
       fail(errc::invalid_argument,
            "name an executor's token by its id in `agora token list --all`"));
-  // Older masters have only the first list.
+  // For a role's administrator, only the first list has the logins that have a
+  // grant in that role.
   for (auto list : {&session::ToolRequest::mutable_get_tokens,
                     &session::ToolRequest::mutable_get_credentials}) {
     auto all = call.list(list);

@@ -4,7 +4,6 @@
 
 #include "actors/planning/sizes/size_survey.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/history_report/typed_time.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/client/planning_access.hpp"
@@ -57,10 +56,6 @@ tool_exit apply_advice(const tool_settings& tool, const app_settings& app,
   }
   services_client api{tool, app.services};
   auto path = "/agora/size" + percent_encode(id);
-  if (auto tried = api.ask("PUT", path + "?dryRun=true", size);
-      !tried && older_wording::means(codes::unknown_request, tried.error()))
-    return report(fail(errc::version_mismatch,
-                       "the scheduler is too old to undo a size; upgrade it"));
   std::cerr << advice_view(rows, false)
             << "If the app has a file, set this there too: " << to_json(size)
             << "\nIn a Compose file: cpus and memory of "

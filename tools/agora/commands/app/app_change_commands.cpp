@@ -49,7 +49,7 @@ tool_exit await_outcome(services_client& api, const tool_settings& tool,
   if (!failed)
     failed = await_health(api, tool, ids, deadline);
   // The one in `last` is from the moment in which the deployment ended.
-  if (auto now = tool.json() && !last["verdict"].is_null()
+  if (auto now = tool.json() && !last.is_null()
                    ? api.get("/agora/deployments/" + deployment)
                    : result<json_value>{last})
     last = std::move(*now);
@@ -65,7 +65,7 @@ bool is_pod(const json_value& found) {
   return !found["spec"].is_null();
 }
 
-/// Marathon's route wherever it has one, which older schedulers serve too.
+/// Marathon's route wherever it has one.
 std::string deployment_route(const json_value& definition) {
   using service::definition_kind;
   using service::kind_of_definition;
@@ -116,13 +116,7 @@ status check_keys_known(services_client& api, const app_settings& app,
                         const json_value& definition) {
   if (app.force || app.file.empty())
     return {};
-  auto dry_run = [&](const json_value& request) -> result<json_value> {
-    auto answer = api.ask("POST", "/agora/site?dryRun=true", request);
-    if (!answer)
-      return answer.error();
-    return std::move(answer->body);
-  };
-  return check_scheduler_keys(definition, api.get("/agora/keys"), dry_run);
+  return check_scheduler_keys(definition, api.get("/agora/keys"));
 }
 
 /// The instance whose task has this short name; otherwise `text` itself.
@@ -145,9 +139,6 @@ result<json_array> plan_wipe(services_client& api, const app_settings& app,
   if (auto tried = api.ask("DELETE", path + "&dryRun=true"); !tried)
     return tried.error();
   auto all = api.get("/agora/volumes" + app.path());
-  // An older scheduler cannot list them, which must not prevent a wipe.
-  if (!all && !app.dry_run && code_of(all.error()) == errc::not_found)
-    return json_array{};
   if (!all)
     return all.error();
   auto volumes = (*all)["volumes"].items();
@@ -215,7 +206,7 @@ tool_exit send_change(services_client& api, const tool_settings& tool,
     if (!plan && (asks || code_of(plan.error()) != errc::timeout))
       return report(plan.error());
     if (plan && method == std::string_view{"PUT"})
-      if (auto bad = check_user_lists(api, tool, plan->body))
+      if (auto bad = check_user_lists(api, plan->body))
         return report(bad);
     if (plan)
       warn_of(plan->body);

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 
@@ -66,10 +65,6 @@ tool_exit deploy_edit(const tool_settings& tool, const app_settings& app,
 tool_exit edit_app(const tool_settings& tool, const app_settings& app) {
   auto found = services_client{tool, app.services}.get("/agora/definitions"
                                                        + app.path());
-  if (!found && older_wording::means(codes::unknown_request, found.error()))
-    return report(fail(errc::version_mismatch,
-                       "the scheduler is too old for "
-                       "this; use `agora export` and `agora app deploy`"));
   if (!found)
     return report(found.error());
   const auto& before = (*found)["yaml"].text();

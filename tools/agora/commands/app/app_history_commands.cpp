@@ -107,15 +107,13 @@ result<json_value> rollback_target(services_client& api,
     return api.get(history.path
                    + (history.of_pod ? "::versions/" : "/versions/")
                    + percent_encode(app.version) + "?embed=agora");
-  auto answer = api.get("/agora/rollback" + app.path());
-  if (!answer && code_of(answer.error()) != errc::not_found)
-    return answer.error();
-  // An older scheduler lacks this route.
-  auto known = answer ? std::move(*answer) : json_value{};
-  if (auto stable = stable_definition(history, known["stable"]);
+  auto known = api.get("/agora/rollback" + app.path());
+  if (!known)
+    return known.error();
+  if (auto stable = stable_definition(history, (*known)["stable"]);
       !stable.is_null() && app.version.empty())
     return stable;
-  return previous_definition(history.definitions, known["rejected"].items(),
+  return previous_definition(history.definitions, (*known)["rejected"].items(),
                              app);
 }
 
@@ -162,7 +160,7 @@ tool_exit withdraw_canary(services_client& api, const tool_settings& tool,
 
 status check_not_rolled_back(services_client& api, const app_settings& app) {
   auto known = api.get("/agora/rollback" + app.path());
-  // An older scheduler lacks this route.
+  // The id may be that of a group.
   if (!known)
     return code_of(known.error()) == errc::not_found ? status{} : known.error();
   const auto& rejected = (*known)["rejected"].items();
@@ -246,11 +244,6 @@ tool_exit restore_app(const tool_settings& tool, const app_settings& app) {
               + "?deletedAt=" + percent_encode(app.version);
   if (app.heir.empty())
     return send_change(api, tool, app, "POST", path);
-  // An older scheduler ignores `as`, and so accepts even this invalid one.
-  if (api.ask("POST", path + "&as=/&dryRun=true"))
-    return report(
-      fail(errc::version_mismatch,
-           "the scheduler is too old for --as; finish the upgrade"));
   auto renamed = app;
   renamed.id = app.heir;
   return send_change(api, tool, renamed, "POST",

@@ -3,7 +3,6 @@
 #include "actors/frameworks/definition/launch/launch_obstacles.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/services_client.hpp"
@@ -47,9 +46,7 @@ void add_master_reasons(const tool_settings& tool, json_value& explanation) {
                                      return one["agentId"].text();
                                    });
     const std::string_view verdict = agent.verdict();
-    auto withheld = agent.has_withheld()
-                      ? agent.withheld()
-                      : older_wording::withheld_in(agent.detail());
+    const auto& withheld = agent.withheld();
     auto is_own_refusal = verdict == "filtered" && withheld.empty();
     if (is_own_refusal || verdict == "offered" || verdict == "offerable")
       continue;
@@ -81,10 +78,8 @@ void add_policy_caps(const tool_settings& tool, json_value& explanation) {
   auto reasons = explanation["reasons"].items();
   const auto& told = answer->explanation();
   const auto& role = explanation["role"].text();
-  for (int i = 0; i < told.caps_size(); ++i)
-    if (i < told.cap_roles_size()
-          ? told.cap_roles(i) == role
-          : older_wording::is_cap_of(told.caps(i), role))
+  for (int i = 0; i < std::min(told.caps_size(), told.cap_roles_size()); ++i)
+    if (told.cap_roles(i) == role)
       reasons.emplace_back("The master says: " + told.caps(i) + ".");
   explanation.set("reasons", std::move(reasons));
 }

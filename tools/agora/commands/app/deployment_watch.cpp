@@ -6,9 +6,8 @@
 #include "runtime/base/await_condition.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
-#include "tools/agora/commands/app/older_verdicts.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/progress_printer.hpp"
 #include "tools/agora/output/work/health_views.hpp"
@@ -58,20 +57,9 @@ json_value print_explanation(services_client& api, const tool_settings& tool,
 /// The scheduler's sentence. Only the tool can add a crash's last output.
 std::string sentence_of(const json_value& verdict,
                         const json_value& explanation = {}) {
-  return verdict["message"].is_null()
-             || verdict["code"].text() == codes::crashing
-           ? health_sentence(verdict["id"].text(), verdict["health"],
-                             explanation)
-           : verdict["message"].text();
-}
-
-/// The entry of /agora/health; null if the scheduler has none.
-json_value health_entry(services_client& api, const std::string& id) {
-  auto listed = id.empty() ? result<json_value>{json_value{}}
-                           : api.get("/agora/health" + id);
-  return listed && !(*listed)["services"].items().empty()
-           ? (*listed)["services"].items().front()
-           : json_value{};
+  if (verdict["code"].text() != codes::crashing)
+    return verdict["message"].text();
+  return health_sentence(verdict["id"].text(), verdict["health"], explanation);
 }
 
 /// Tells the user of the verdicts that one wait sees.
@@ -79,7 +67,6 @@ struct verdict_printer {
   services_client& api;
   const tool_settings& tool;
   progress_printer progress = {};
-  older_verdicts older = {};
   /// What was done once already: an id, or an id and a code.
   std::set<std::string> told = {};
 
@@ -113,20 +100,12 @@ struct deployment_reporter {
   std::string canaries = {};
   wait_deadline next_look = std::chrono::steady_clock::now() + 500ms;
 
-  json_value verdict_of(const json_value& deployment) {
-    if (!deployment["verdict"].is_null())
-      return deployment["verdict"];
-    const auto& failing = deployment["failing"].text();
-    auto id = failing.empty() ? deployment["waitingFor"].text() : failing;
-    return verdicts.older.of(health_entry(verdicts.api, id), false);
-  }
-
   /// A crash loop would otherwise look like a slow start until the timeout.
   status check_obstacle(const json_value& deployment) {
     if (!is_past(next_look))
       return {};
     next_look = std::chrono::steady_clock::now() + 500ms;
-    if (auto failed = verdicts.take(verdict_of(deployment)))
+    if (auto failed = verdicts.take(deployment["verdict"]))
       return failed;
     if (const auto& id = deployment["failing"].text();
         !id.empty() && verdicts.told.insert(id).second) {
@@ -146,7 +125,7 @@ struct deployment_reporter {
   }
 
   status timeout_of(const json_value& deployment) {
-    auto verdict = verdict_of(deployment);
+    const auto& verdict = deployment["verdict"];
     return fail(errc::timeout, "deployment " + deployment["id"].text()
                                  + " is still running after --wait-timeout"
                                  + (verdict["id"].text().empty()
@@ -179,13 +158,11 @@ struct health_watcher {
     if (first.try_emplace(id, version).first->second != version)
       return fail(errc::conflict,
                   id + " was replaced by another version meanwhile");
-    auto verdict = service["verdict"].is_null()
-                     ? verdicts.older.of(service, true)
-                     : service["verdict"];
+    const auto& verdict = service["verdict"];
     if (auto failed = verdicts.take(verdict))
       return failed;
     if (verdict["state"].text() == "PENDING")
-      pending = std::move(verdict);
+      pending = verdict;
     for (const auto& text : service["warnings"].items())
       warnings.emplace_back(id + ": " + text.text());
     return {};
@@ -314,9 +291,6 @@ status await_health(services_client& api, const tool_settings& tool,
   for (auto pause = 10ms;; std::this_thread::sleep_for(pause)) {
     progress.clear();
     auto seen = api.get(route + since);
-    // An older scheduler does not know health, so its deployment must do.
-    if (!seen && older_wording::means(codes::unknown_request, seen.error()))
-      return {};
     if (!seen && code_of(seen.error()) == errc::not_found)
       return fail(errc::conflict, *ids.begin() + " was removed meanwhile");
     if (!seen
@@ -326,7 +300,7 @@ status await_health(services_client& api, const tool_settings& tool,
     if (!seen)
       continue;
     pause += 1ms * static_cast<int>((*seen)["services"].items().size() / 10);
-    if (since.empty() && !(*seen)["at"].is_null())
+    if (since.empty())
       since = "?since=" + percent_encode((*seen)["at"].text());
     if (auto failed = watcher.check_answer(*seen))
       return failed;

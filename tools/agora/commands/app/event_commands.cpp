@@ -61,11 +61,6 @@ std::optional<std::string> event_query(const app_settings& app, bool of_jobs) {
   return query.empty() && !of_jobs ? "?embed=agora" : query;
 }
 
-/// An older scheduler has no job events, which matters only if they are named.
-bool lacks_unnamed_events(const status& why, const app_settings& app) {
-  return code_of(why) == errc::version_mismatch && app.event_types.empty();
-}
-
 /// @param is_open Cleared by the stream that fails first. The other one ends
 ///        with its next event or heartbeat.
 tool_exit follow_events(const tool_settings& tool, const app_settings& app,
@@ -91,8 +86,6 @@ tool_exit follow_events(const tool_settings& tool, const app_settings& app,
        {},
        {}},
       options);
-    if (!ended && lacks_unnamed_events(ended.error(), app))
-      break;
     if (!ended && code_of(ended.error()) != errc::unreachable
         && is_open.exchange(false))
       return report(ended.error());
@@ -120,7 +113,7 @@ tool_exit show_recent_events(const tool_settings& tool,
     if (recent)
       std::ranges::move(event_reader{}.take(recent->body),
                         std::back_inserter(all));
-    else if (!lacks_unnamed_events(recent.error(), app))
+    else
       failed = recent.error();
   }
   std::ranges::stable_sort(all, {}, [](const json_value& event) {

@@ -2,12 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/app/launch_checks.hpp"
 
-#include "actors/frameworks/definition/launch/launch_obstacles.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/json/json_codec.hpp"
-#include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/commands/app/canary_room.hpp"
 
 #include <cstdio>
@@ -22,26 +19,24 @@ void print_warning(const std::string& text) {
 
 } // namespace
 
-result<json_array> obstacles_of(services_client& api, const tool_settings& tool,
-                                const json_value& plan) {
+result<json_array> obstacles_of(services_client& api, const json_value& plan) {
   if (plan["samples"].items().empty())
     return json_array{};
   const json_value asked = json_object{{"frameworkId", plan["frameworkId"]},
                                        {"samples", plan["samples"]}};
-  if (auto answer = api.ask("POST", "/agora/obstacles", asked))
-    return answer->body["obstacles"].items();
-  cluster_client masters{tool.masters, tool.timeout};
-  return service::find_obstacles(
-    std::bind_front(&cluster_client::ask, &masters), asked);
+  auto answer = api.ask("POST", "/agora/obstacles", asked);
+  if (!answer)
+    return answer.error();
+  return answer->body["obstacles"].items();
 }
 
 status check_ignored_keys_confirmed(const tool_settings& tool,
                                     const std::vector<api_warning>& warnings) {
   for (const auto& warning : warnings) {
-    if (older_wording::means(codes::looks_like_job, warning.text, warning.code))
+    if (warning.code == codes::looks_like_job)
       return check_confirmed(
         tool, "Deploy it as an app, which restarts whenever it ends?");
-    if (older_wording::means(codes::ignored_key, warning.text, warning.code))
+    if (warning.code == codes::ignored_key)
       return check_confirmed(tool, "Deploy without " + warning.subject + "?");
   }
   return {};
@@ -64,13 +59,12 @@ void warn_of_missing_checks(services_client& api, const json_value& plan) {
   }
 }
 
-status check_user_lists(services_client& api, const tool_settings& tool,
-                        json_value plan) {
+status check_user_lists(services_client& api, json_value plan) {
   auto samples = plan["samples"].items();
   std::erase_if(samples, [](const json_value& one) {
     return one["user_lists"].is_null();
   });
-  auto found = obstacles_of(api, tool, plan.set("samples", std::move(samples)));
+  auto found = obstacles_of(api, plan.set("samples", std::move(samples)));
   if (!found)
     return found.error();
   for (const auto& one : *found)
@@ -87,7 +81,7 @@ void warn_of_obstacles(services_client& api, const tool_settings& tool,
       || services.find("://") != std::string::npos)
     return;
   warn_of_canary_room(tool, plan);
-  auto found = obstacles_of(api, tool, plan);
+  auto found = obstacles_of(api, plan);
   if (!found)
     return print_warning(text_of(found.error()));
   size_t count = 0;

@@ -7,9 +7,8 @@
 namespace agora {
 
 /// What keeps the definitions of a dry run's plan from working; see
-/// find_obstacles. For an older scheduler, the tool asks the masters itself.
-result<json_array> obstacles_of(services_client& api, const tool_settings& tool,
-                                const json_value& plan);
+/// find_obstacles.
+result<json_array> obstacles_of(services_client& api, const json_value& plan);
 
 /// Prints those on standard error, and warns of each canary in the plan's
 /// `demands` that lacks room.
@@ -33,7 +32,6 @@ std::string framework_id_of(services_client& api);
 
 /// Refuses a dry run's `plan` that names a missing or malformed list of users.
 /// The balancers would close its paths at once.
-status check_user_lists(services_client& api, const tool_settings& tool,
-                        json_value plan);
+status check_user_lists(services_client& api, json_value plan);
 
 } // namespace agora

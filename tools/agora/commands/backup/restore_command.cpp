@@ -72,11 +72,7 @@ public:
         fail(errc::conflict,
              app_ + " has no local volume, so its restores cannot be undone"));
     wanted_.set_undoes(flags_.restore);
-    // An older master would take the request for that of a plain restore.
     auto made = start_transfer(call_.tool, masters_, wanted_, "", true);
-    if (made && !made->has_revives())
-      made = fail(errc::version_mismatch,
-                  "--undo needs every master to be upgraded");
     if (made && !call_.app.dry_run) {
       auto bad = check_confirmed(
         call_.tool,
@@ -205,9 +201,6 @@ private:
       return fail(errc::conflict, "it may have data; `agora volume restore "
                                     + app_ + "` replaces that");
     }
-    if (is_dump_ && begun->has_id() && !begun->has_proof())
-      std::cerr << "warning: until all nodes are upgraded, a failed load does "
-                   "not return to the old data\n";
     std::cerr << "The restore goes on without this command. While the backup "
                  "is read, `agora job stop "
               << printable(job_) << "` cancels it.\n";

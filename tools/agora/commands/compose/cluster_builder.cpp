@@ -77,10 +77,6 @@ files::failure send_sources(int stream, const build_context& context) {
   return {};
 }
 
-bool has_feature(const session::AgentSummary& agent, const char* feature) {
-  return std::ranges::count(agent.isolation().features(), feature) > 0;
-}
-
 } // namespace
 
 cluster_builder::cluster_builder(deployed_project& project, uint32_t memory_mib,
@@ -105,10 +101,6 @@ result<std::string> cluster_builder::publish(const json_value& request) {
       heard = clock::now();
     } else if (auto body = parse_json(got->body); got->status == 200 && body) {
       return (*body)["image"].text();
-    } else if (got->status == 404 && request["agent"].is_null()) {
-      return fail(errc::version_mismatch,
-                  "the masters are too old to keep images; upgrade them, or "
-                  "give --registry");
     } else {
       return fail(errc::conflict, std::string{trim_blanks(got->body)});
     }
@@ -125,15 +117,8 @@ result<std::vector<std::string>> cluster_builder::choose_hosts() {
       return all.error();
     for (const auto& one : all->agents()) {
       const auto& host = one.info().hostname();
-      if (one.state() != "attached")
-        continue;
-      if (has_feature(one, "images") && !has_feature(one, built_images_feature)
-          && !project_.is_forced)
-        return fail(errc::version_mismatch,
-                    "the agent on " + host
-                      + " is too old to run built images; upgrade it, or give "
-                        "--registry or --force");
-      if (has_feature(one, builds_feature))
+      if (one.state() == "attached"
+          && std::ranges::count(one.isolation().features(), builds_feature) > 0)
         ranked[sha256_of(join_words({project_.role(), project_.group, host}))]
           = host;
     }

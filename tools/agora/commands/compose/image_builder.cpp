@@ -67,7 +67,7 @@ result<std::string> build_locally(const model& source,
     request.build,
     source.project["services"][request.service]["platform"].text());
   auto secrets = build_secrets(source, request.build);
-  // Earlier releases passed no secret, so a build may well do without.
+  // A Dockerfile may well do without its secrets.
   if (!secrets)
     print_site_messages("warning: ", {text_of(secrets.error())});
   else

@@ -44,13 +44,11 @@ release_client project_release::client() const {
 
 status project_release::load() {
   auto all = client().list();
-  if (!all && code_of(all.error()) == errc::version_mismatch)
-    lack_ = all.error();
-  else if (!all)
+  if (!all)
     return all.error();
-  else if (const auto& list = (*all)["releases"].items(); !list.empty())
+  if (const auto& list = (*all)["releases"].items(); !list.empty())
     latest_ = list.front();
-  return flags_.rolls_back ? lack_ : status{};
+  return {};
 }
 
 status project_release::check_fits(const site_plan& plan,
@@ -106,7 +104,7 @@ json_value project_release::request_for(const site_plan& plan,
 
 status project_release::apply(site_plan& plan, const site_objects& wanted) {
   auto waits = project_.settings.wait;
-  if (lack_ || (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED"))
+  if (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED")
     return project_.apply(plan, waits);
   if (auto bad = check_fits(plan, wanted)) {
     if (flags_.rolls_back)

@@ -49,8 +49,6 @@ private:
   std::string directory_;
   /// Null if there is none.
   json_value latest_;
-  /// Why the scheduler keeps no releases.
-  status lack_;
   uint32_t number_ = 0;
   bool was_overtaken_ = false;
 };

@@ -4,7 +4,6 @@
 
 #include "runtime/contract/codes.hpp"
 #include "runtime/resources/named_volumes.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
@@ -22,33 +21,6 @@ std::set<std::string> paths_in(const json_value& text) {
     for (const auto& path : list->items())
       paths.insert(path.text());
   return paths;
-}
-
-result<bool> knows_rules(deployed_project& project) {
-  auto keys
-    = project.cluster.scheduler(project.listing.tenant).get("/agora/keys");
-  if (!keys && code_of(keys.error()) != errc::not_found
-      && code_of(keys.error()) != errc::version_mismatch)
-    return keys.error();
-  auto agents = project.cluster.list_agents();
-  if (!agents)
-    return agents.error();
-  // After `down`, such a volume may have the data of an image's VOLUME.
-  auto may_have_had
-    = std::ranges::any_of(project.options.volumes, [&](const auto& id) {
-        return id.starts_with(project.group + "/")
-               && id.find('.') != std::string::npos;
-      });
-  // A volume may be put on any of them.
-  for (const auto& one : agents->agents())
-    if (!may_have_had && one.state() == "attached" && one.has_isolation()
-        && std::ranges::count(one.isolation().features(), docker_rules_feature)
-             == 0)
-      return false;
-  return keys
-         && std::ranges::count((*keys)["app"].items(), "dockerRules",
-                               &json_value::text)
-              > 0;
 }
 
 /// Empty if the scheduler does not tell; it only adds advice.
@@ -117,9 +89,8 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
                         {"the restart for these rules is the last that "
                          "loses what services have written outside of their "
                          "volumes; `agora cp` saves it beforehand"});
-  auto chosen = wanted ? *wanted : deployed ? *deployed : knows_rules(project);
-  project.options.docker_rules = chosen && *chosen;
-  return chosen ? status{} : chosen.error();
+  project.options.docker_rules = wanted.value_or(deployed.value_or(true));
+  return {};
 }
 
 std::vector<std::string> risks_without_rules(const deployed_project& project) {
@@ -127,8 +98,8 @@ std::vector<std::string> risks_without_rules(const deployed_project& project) {
     "unlike in Docker, each restart loses what a service has written outside "
     "of "
     "its volumes: to its image's VOLUMEs, to binds with files, and elsewhere",
-    "once all nodes are upgraded, `agora up --docker-rules` changes that. It "
-    "restarts the services, so save such data first with `agora cp`"};
+    "`agora up --docker-rules` changes that. It restarts the services, so save "
+    "such data first with `agora cp`"};
   for (const auto& one : health_of_apps(project))
     for (const auto& warning : one["warnings"].items())
       notes.push_back(one["id"].text() + ": " + warning.text());

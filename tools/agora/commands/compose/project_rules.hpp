@@ -16,8 +16,8 @@ inline constexpr const char* image_volumes_label = "compose.imageVolumes";
 inline constexpr const char* unknown_image_label = "compose.unknownImage";
 
 /// Sets `docker_rules` in the project's options: as `wanted`, or else as its
-/// deployed services have it. A new project gets them if the cluster knows
-/// them. Also fills in the VOLUMEs of the deployed images.
+/// deployed services have it. A new project gets them. Also fills in the
+/// VOLUMEs of the deployed images.
 status choose_rules(deployed_project& project, std::optional<bool> wanted);
 
 /// What a project without the rules can lose, and how it takes them.

@@ -25,12 +25,11 @@ result<variables> stored_variables(const tool_settings& tool,
                                    const std::string& name) {
   auto answer
     = release_client{{tool, app.services}, group_of(name)}.variables();
-  if (!answer && code_of(answer.error()) != errc::version_mismatch)
+  if (!answer)
     return answer.error();
   variables all;
-  if (answer)
-    for (const auto& [key, value] : (*answer)["variables"].members())
-      all[key] = value.text();
+  for (const auto& [key, value] : (*answer)["variables"].members())
+    all[key] = value.text();
   return all;
 }
 

@@ -3,7 +3,6 @@
 #include "tools/agora/commands/compose/release_client.hpp"
 
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/output/progress_printer.hpp"
 
 #include <algorithm>
@@ -14,13 +13,6 @@ namespace agora::compose {
 
 namespace {
 
-status about_releases(const status& why) {
-  return older_wording::means(codes::unknown_request, why)
-           ? fail(errc::version_mismatch,
-                  "the scheduler is too old to keep releases; upgrade it")
-           : why;
-}
-
 uint32_t release_number(const json_value& number) {
   return static_cast<uint32_t>(number.number());
 }
@@ -28,13 +20,11 @@ uint32_t release_number(const json_value& number) {
 } // namespace
 
 result<json_value> release_client::list() {
-  auto answer = api_.get(route_ + "/releases");
-  return answer ? answer : about_releases(answer.error());
+  return api_.get(route_ + "/releases");
 }
 
 result<json_value> release_client::get(uint32_t number) {
-  auto answer = api_.get(route_ + "/releases/" + std::to_string(number));
-  return answer ? answer : about_releases(answer.error());
+  return api_.get(route_ + "/releases/" + std::to_string(number));
 }
 
 result<json_value> release_client::roll_back(uint32_t to, bool dry_run) {
@@ -44,14 +34,13 @@ result<json_value> release_client::roll_back(uint32_t to, bool dry_run) {
     = once.ask("POST", route_ + "/rollback?dryRun=" + to_json(dry_run)
                          + (to == 0 ? "" : "&to=" + std::to_string(to)));
   if (!answer)
-    return about_releases(answer.error());
+    return answer.error();
   return std::move(answer->body);
 }
 
 status release_client::forget() {
   auto answer = api_.ask("DELETE", route_ + "/releases");
-  auto bad = answer ? status{} : about_releases(answer.error());
-  return code_of(bad) == errc::version_mismatch ? status{} : bad;
+  return answer ? status{} : answer.error();
 }
 
 result<json_value> release_client::await(uint32_t number, deadline until,
@@ -122,14 +111,13 @@ result<std::map<std::string, std::string>> release_client::images() {
 }
 
 result<json_value> release_client::variables() {
-  auto answer = api_.get(route_ + "/variables");
-  return answer ? answer : about_releases(answer.error());
+  return api_.get(route_ + "/variables");
 }
 
 status release_client::set_variables(const json_value& changes) {
   api_.repeat_changes();
   auto answer = api_.ask("PATCH", route_ + "/variables", changes);
-  return answer ? status{} : about_releases(answer.error());
+  return answer ? status{} : answer.error();
 }
 
 std::string runs_view(const json_value& release) {

@@ -19,8 +19,7 @@ public:
     // nop
   }
 
-  /// {releases}, newest first. Fails: errc::version_mismatch for a scheduler
-  /// that keeps none.
+  /// {releases}, newest first.
   result<json_value> list();
 
   result<json_value> get(uint32_t number);

@@ -55,11 +55,11 @@ result<json_array> obstacles_of_part(deployed_project& project, json_value part,
            && joining.contains(one["id"].text());
   };
   auto api = project.cluster.scheduler(project.listing.tenant);
-  auto found = obstacles_of(api, project.cluster.tool, part);
+  auto found = obstacles_of(api, part);
   while (found && !project.is_forced
          && std::ranges::any_of(*found, lacks_network)
          && project.cluster.pause_for_startup())
-    found = obstacles_of(api, project.cluster.tool, part);
+    found = obstacles_of(api, part);
   return found;
 }
 

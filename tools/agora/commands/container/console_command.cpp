@@ -3,7 +3,6 @@
 #include "tools/agora/commands/container/console_command.hpp"
 
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"
@@ -120,9 +119,6 @@ result<int> open_console(const tool_settings& settings,
   services_client api{settings, services};
   api.repeat_changes();
   auto job = api.get("/agora/console" + percent_encode(app));
-  if (!job && older_wording::means(codes::unknown_request, job.error()))
-    return fail(errc::version_mismatch,
-                "the scheduler is too old for --like; upgrade it");
   if (auto bad = job ? apply_console_flags(*job, work) : job.error())
     return bad;
   // Below the app's id, it passes each `allow` that names the app.

@@ -5,7 +5,6 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/process/files/file_commands.hpp"
-#include "runtime/validation/compose_feature.hpp"
 #include "tools/agora/output/human.hpp"
 
 #include <sys/socket.h>
@@ -36,8 +35,7 @@ std::string copied_amount(uint64_t bytes) {
 result<container_files> container_files::of(const tool_settings& settings,
                                             cluster_client& cluster,
                                             const session::TaskSummary& task) {
-  auto agent
-    = agent_http_address(cluster, task.agent_id(), docker_rules_feature);
+  auto agent = agent_http_address(cluster, task.agent_id());
   auto id = agent ? running_container(settings, task) : agent.error();
   if (!id)
     return id.error();

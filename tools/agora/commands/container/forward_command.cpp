@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/messaging/forwarded_socket.hpp"
 #include "tools/agora/client/container_client.hpp"
@@ -60,10 +59,6 @@ status ask_to_forward(const forward_target& to, uint16_t port,
       ? "/agora/forward/input?id=" + id
       : "/agora/forward?id=" + id + "&container=" + to.container + "&port="
           + std::to_string(to.ports.contains(port) ? to.ports.at(port) : port));
-  if (!done && older_wording::means(codes::unknown_request, done.error()))
-    return fail(errc::version_mismatch,
-                "agent " + to_string(to.agent)
-                  + " must be upgraded to forward ports");
   return done ? status{} : done.error();
 }
 

@@ -138,8 +138,7 @@ tool_exit stop_backfill(job_invocation& call, const json_value& backfill) {
 status stop_backfills_of_job(job_invocation& call) {
   auto listed = call.api.get("/agora/backfills?job=" + call.app.path());
   if (!listed)
-    return code_of(listed.error()) == errc::version_mismatch ? status{}
-                                                             : listed.error();
+    return listed.error();
   for (const auto& one : (*listed)["backfills"].items()) {
     if (one["state"].text() != "RUNNING")
       continue;

@@ -20,10 +20,10 @@ namespace {
 using namespace std::chrono_literals;
 
 /// @returns null if none is in that state.
-json_value last_run_in(const json_value& workflow, std::string_view state) {
+json_value last_waiting_run(const json_value& workflow) {
   const auto& runs = workflow["runs"].items();
   for (auto run = runs.rbegin(); run != runs.rend(); ++run)
-    if ((*run)["state"].text() == state)
+    if ((*run)["state"].text() == "WAITING")
       return *run;
   return {};
 }
@@ -35,14 +35,7 @@ tool_exit report_workflow(job_invocation& call, const json_value& workflow) {
     return printed;
   if (workflow["state"].text() == "RUNNING")
     return report(fail(errc::timeout, "the runs go on after --wait-timeout"));
-  auto culprit = workflow["culprit"];
-  // An older scheduler gives no reason.
-  if (workflow["steps"].is_null()) {
-    auto run = last_run_in(workflow, "FAILED");
-    culprit = run;
-    if (!run.is_null())
-      culprit.set("run", run["id"]);
-  }
+  const auto& culprit = workflow["culprit"];
   auto text
     = "the workflow has not succeeded"
       + (workflow["reason"].is_null() ? "" : ": " + workflow["reason"].text());
@@ -81,10 +74,9 @@ tool_exit start_and_follow(job_invocation& call, const std::string& path,
 }
 
 /// A run that cannot be killed does not save the others.
-/// @param filter Which of the active runs, as a query.
-tool_exit kill_runs(job_invocation& call, const std::string& filter) {
-  auto found
-    = call.api.get_pages("/agora/runs?active=true&" + filter + "&", "runs");
+tool_exit kill_runs_of_job(job_invocation& call) {
+  auto found = call.api.get_pages(
+    "/agora/runs?active=true&job=" + call.app.path() + "&", "runs");
   if (!found)
     return report(found.error());
   auto worst = tool_exit::ok;
@@ -121,9 +113,6 @@ tool_exit stop_workflow(job_invocation& call, const json_value& before) {
              ? print_json(json_object{{"runs", json_array{}}})
              : print_text("no active runs: " + printable(name) + " has already "
                           + ascii_lower(before["state"].text()) + "\n");
-  // An older scheduler lacks the route, and takes no step after a killed one.
-  if (before["steps"].is_null())
-    return kill_runs(call, "workflow=" + percent_encode(before["id"].text()));
   auto after = call.change("POST", route_of_run(before) + "/workflow/kill");
   if (!after)
     return report(after.error());
@@ -162,7 +151,7 @@ result<json_value> await_workflow(job_invocation& call, const json_value& run) {
     if (is_over || clock::now() >= deadline)
       return seen;
     // A run that fits nowhere would otherwise look slow until the timeout.
-    auto waiting = seen ? last_run_in(*seen, "WAITING") : json_value{};
+    auto waiting = seen ? last_waiting_run(*seen) : json_value{};
     if (waiting_id != waiting["id"].text()) {
       waiting_id = waiting["id"].text();
       waiting_since = clock::now();
@@ -217,7 +206,7 @@ tool_exit stop_runs(job_invocation& call) {
                    "agora: warning: the later steps of its last run go on; "
                    "`agora job stop %s` stops them\n",
                    printable(last["id"].text()).c_str());
-  return kill_runs(call, "job=" + call.app.path());
+  return kill_runs_of_job(call);
 }
 
 } // namespace agora

@@ -3,7 +3,6 @@
 #include "tools/agora/commands/logs/log_merger.hpp"
 
 #include "runtime/base/words.hpp"
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/http/cluster_request.hpp"
 
@@ -19,9 +18,6 @@ constexpr auto merge_timeout = 2s;
 result<json_value> pages_of(const result<http_response>& got, size_t count) {
   if (!got)
     return got.error();
-  if (got->status == 404)
-    return fail(errc::version_mismatch, "it must be upgraded; `agora logs ID` "
-                                        "reads a task by its whole id");
   auto body = parse_json(got->body);
   if (!body || (*body)["tasks"].items().size() != count)
     return fail(errc::io_failed, "it answers " + quoted_excerpt(got->body));
@@ -135,11 +131,13 @@ void log_merger::take_page(source& into, const json_value& page) {
     auto name = origin_of(into.task).short_name;
     return report(fail(errc::io_failed, name + ": " + what.text()));
   };
-  // Each loss is told. The other notices are fixed texts, and told once.
-  for (const auto& one : page["notices"].items())
-    if (older_wording::means(codes::output_lost, one.text())
-        || into.notices.insert(one.text()).second)
-      tell(one);
+  // Each loss is told, and its notice comes first. The other notices are fixed
+  // texts, and told once.
+  auto is_loss = !page["lost_bytes"].is_null();
+  for (const auto& notice : page["notices"].items())
+    if (std::exchange(is_loss, false)
+        || into.notices.insert(notice.text()).second)
+      tell(notice);
   if (!page["error"].is_null())
     worst_ = std::max(worst_, tell(page["error"]));
   into.cursor = page["cursor"].text();

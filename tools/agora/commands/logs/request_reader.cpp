@@ -150,8 +150,6 @@ result<std::vector<balancer_log>> find_logs(services_client& api,
   auto endpoints = found ? api.get("/agora/endpoints") : found;
   if (!endpoints)
     return endpoints.error();
-  if ((*endpoints)["framework"].is_null())
-    return fail(errc::version_mismatch, "--requests needs a newer scheduler");
   auto logs = logs_in(*endpoints,
                       "/" + join_words(split_words(app.id, "/"), "/"), filter);
   if (logs.empty())

@@ -16,7 +16,7 @@ namespace agora {
 
 namespace {
 
-/// Empty without a leader, or with one of an older release.
+/// Empty without a leader.
 volume::ExternalVolumeList external_volumes_on(cluster_client& masters,
                                                const std::string& agent) {
   session::ToolRequest request;

@@ -191,9 +191,6 @@ result<uint32_t> send_release(site_plan& plan, site_cluster& cluster,
     return answer.error();
   if (!answer->deployment.empty())
     applier.record(batch.edits, *answer);
-  // A scheduler of an older release has taken over, and ignored the key.
-  if (answer->body["release"].is_null())
-    return fail(errc::version_mismatch, "the scheduler has kept no release");
   return static_cast<uint32_t>(answer->body["release"].number());
 }
 

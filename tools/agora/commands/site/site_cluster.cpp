@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/site/site_cluster.hpp"
 
-#include "runtime/contract/older_wording.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
@@ -20,12 +19,7 @@ namespace {
 status scheduler_failure(const std::string& tenant, const status& why) {
   auto name = tenant.empty() ? "the service framework"
                              : "the scheduler of tenant " + tenant;
-  if (older_wording::means(codes::unknown_request, why))
-    return fail(errc::version_mismatch,
-                name
-                  + " is too old for export and apply; upgrade and restart it");
   return text_of(why).starts_with(name)
-             || code_of(why) == errc::version_mismatch
              || (tenant.empty() && code_of(why) != errc::malformed_message)
            ? why
            : fail(code_of(why), name + ": " + text_of(why));
@@ -85,8 +79,6 @@ result<scheduler_listing> site_cluster::list(const std::string& tenant) const {
 
 result<site_objects> site_cluster::list_jobs(const std::string& tenant) const {
   auto answer = scheduler(tenant).get_pages("/agora/job-site?", "objects");
-  if (!answer && code_of(answer.error()) == errc::version_mismatch)
-    return site_objects{};
   if (!answer)
     return scheduler_failure(tenant, answer.error());
   auto owner = tenant.empty() ? (*answer)["tenant"].text() : tenant;

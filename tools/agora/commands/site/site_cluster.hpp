@@ -29,7 +29,6 @@ struct site_cluster {
   /// @param tenant Empty for the root, or for the tenant of the token.
   services_client scheduler(const std::string& tenant) const;
   result<scheduler_listing> list(const std::string& tenant) const;
-  /// A scheduler that is too old for jobs has none.
   result<site_objects> list_jobs(const std::string& tenant) const;
 
   /// Sends a site_request with the command's flags.

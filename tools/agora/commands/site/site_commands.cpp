@@ -248,7 +248,7 @@ tool_exit apply_site(const tool_settings& tool, const app_settings& app) {
     return report(plan.error());
   auto api = cluster.scheduler(tool.tenant);
   for (const auto& part : plan->growth)
-    if (auto bad = check_user_lists(api, tool, part))
+    if (auto bad = check_user_lists(api, part))
       plan->errors.push_back(text_of(bad));
   auto obstacles = obstacles_to(*plan, tool, app);
   if (!app.dry_run || !plan->errors.empty())

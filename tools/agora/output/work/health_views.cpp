@@ -3,7 +3,7 @@
 #include "tools/agora/output/work/health_views.hpp"
 
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/older_wording.hpp"
+#include "runtime/contract/codes.hpp"
 
 namespace agora {
 
@@ -59,8 +59,7 @@ std::string health_sentence(const std::string& id, const json_value& health,
   auto reason = health["reason"].text();
   const auto& output = explanation["stderr"].items();
   if (state == "crashing" && !output.empty()
-      && older_wording::means(codes::command_failed, reason,
-                              health["code"].text()))
+      && health["code"].text() == codes::command_failed)
     reason
       = valid_utf8(std::string{
           without_shell_prefix(output.back().text()).substr(0, line_bytes)})

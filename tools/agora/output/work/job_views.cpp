@@ -243,9 +243,6 @@ std::string run_view(const json_value& run, const view_style& style) {
 }
 
 std::string workflow_view(const json_value& workflow, const view_style& style) {
-  // An older scheduler has only the runs.
-  if (workflow["steps"].is_null())
-    return runs_view(workflow, style);
   auto verdict = ascii_lower(workflow["state"].text());
   if (!workflow["reason"].is_null())
     verdict += ": " + workflow["reason"].text();

@@ -24,10 +24,8 @@ json_value wanted_instances(const json_value& app) {
   return app[app["matchingAgents"].is_null() ? "instances" : "matchingAgents"];
 }
 
-/// Of an app or a pod. An older scheduler reports no health.
+/// Of an app or a pod.
 table_cell service_status(const json_value& service) {
-  if (service["health"].is_null())
-    return {service["deployments"].items().empty() ? "-" : "deploying"};
   auto cell = health_cell(service["health"]);
   if (service["health"]["asleep"].is_true())
     cell.text = "asleep";

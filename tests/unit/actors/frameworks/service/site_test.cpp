@@ -45,6 +45,10 @@ protected:
       },
       [](const std::string&) {
         return site_objects{};
+      },
+      {},
+      [&](const std::string&) {
+        return get("/agora/keys");
       }};
     site_plan made;
     made.errors = site.errors;

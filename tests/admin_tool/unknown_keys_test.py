@@ -34,22 +34,20 @@ class Forgetful(http.server.BaseHTTPRequestHandler):
     do_POST = do_PUT = do_GET
 
     def send_keys(self):
-        real = request(self.server.scheduler,
-                       self.path if self.server.publishes else "/agora/none")
+        real = request(self.server.scheduler, self.path)
         self.send_response_only(real.status)
         self.end_headers()
         self.wfile.write(real.data.replace(f'{self.server.key}"'.encode(),
                                            b'forgotten"'))
 
 
-class OlderScheduler(ToolTest):
+class UnknownKeys(ToolTest):
     def setUp(self):
         self.start()
         self.proxy = self.enterContext(
             http.server.HTTPServer(("127.0.0.1", 0), Forgetful))
         self.proxy.scheduler = self.cluster.start_services("--root")
         self.proxy.key = "domains"
-        self.proxy.publishes = False
         self.agora("app", "list")
         threading.Thread(target=self.proxy.serve_forever, args=[0.02]).start()
         self.addCleanup(self.proxy.shutdown)
@@ -82,13 +80,10 @@ class OlderScheduler(ToolTest):
                              "image": "a"}, 1, "/image: unknown key")
         self.assertNotIn("/g", self.agora("app", "list"))
 
-    def test_published_keys_reveal_nested_ones_too(self):
-        self.proxy.publishes = True
+    def test_a_nested_key_is_refused_too(self):
+        self.proxy.key = "destPath"
         nested = {**APP, "fetch": [{"uri": "/a", "destPath": "b"}]}
         for line in "app deploy", "apply":
-            self.proxy.key = "domains"
-            self.refused(line, [POD, SHORT])
-            self.proxy.key = "destPath"
             self.send(line, nested, 1, "too old for the key fetch.destPath;")
 
     def test_stray_keys_and_forced_changes_only_warn(self):
