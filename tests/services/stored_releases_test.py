@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""A project's releases and a receipt, as earlier releases stored them.
+"""A project's releases, receipts and variables, as earlier releases had them.
 
-`python3 stored_releases_test.py FILE` writes such a backup; run it as root.
+`python3 stored_releases_test.py FILE` writes a backup of the kind that FILE's
+name begins with, `projects` or `variables`; run it as root.
 """
 import json
 import os
@@ -13,6 +14,7 @@ from cluster import eventually, request
 from fixture import SLEEP, ServicesTest
 
 BACKUPS = pathlib.Path(__file__).parents[1] / "compatibility" / "releases"
+VARIABLES = {"EMPTY": "", "GREETING": "grüß dich,\n$USER = 1", "TAG": "2"}
 
 
 class StoredReleases(ServicesTest):
@@ -43,8 +45,38 @@ class StoredReleases(ServicesTest):
         for number in 1, 2:
             self.release(number)
             eventually(lambda: self.states()[0] == "SUCCEEDED")
-        self.release(3, cpus=99)
+        if pathlib.Path(file).name.startswith("variables"):
+            self.cluster.agora("project", "set", "shop", *(
+                f"{name}={value}" for name, value in VARIABLES.items()))
+            self.cluster.agora("project", "rollback", "shop", "1", "--wait")
+        else:
+            self.release(3, cpus=99)
         self.cluster.agora("backup", file)
+
+    def check_definitions_are_of(self, number):
+        env = {"V": str(number)}
+        self.assertEqual(self.call("/v2/apps/shop/web")["app"]["env"], env)
+        self.assertEqual(
+            self.call("/agora/jobs/shop/report")["definition"]["env"], env)
+
+    def test_a_backup_has_the_variables_and_the_rollback(self):
+        if os.geteuid() != 0:
+            self.skipTest("the framework belongs to root")
+        self.start_from_backup(BACKUPS / "variables-24.backup")
+        eventually(lambda: self.states() == ["SUCCEEDED"] * 3)
+        self.assertEqual(self.call("/agora/projects/shop/variables"),
+                         {"variables": VARIABLES})
+        releases = self.call("/agora/projects/shop/releases")["releases"]
+        self.assertEqual(
+            [(release["number"], release["commit"], release.get("restores"))
+             for release in releases],
+            [(3, "c1", 1), (2, "c2", None), (1, "c1", None)])
+        eventually(lambda: "definition" in self.call("/agora/jobs/shop/report"))
+        self.check_definitions_are_of(1)
+        for task in self.tasks("/shop/web"):
+            self.cluster.agora("gone", "--force", task["slaveId"])
+        self.cluster.agora("project", "rollback", "shop", "2", "--wait")
+        self.check_definitions_are_of(2)
 
     def test_each_backup_can_be_rolled_back_and_knows_its_receipts(self):
         if os.geteuid() != 0:
