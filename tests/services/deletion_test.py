@@ -304,15 +304,15 @@ class Commands(DeletionTest):
         self.assertEqual(code, 0, shown)
         self.assertEqual(self.app("list"), "no apps\n")
 
-    def test_a_terminal_is_asked_before_a_short_key_is_ignored(self):
+    def test_a_terminal_is_asked_before_a_key_is_ignored(self):
         self.start()
         file = self.file({"id": "/db", "image": "127.0.0.1:1/db", "health": "/",
-                          "instances": 0, "domains": ["https://db"]})
+                          "instances": 0, "bandwidth": "1Mbit"})
         code, shown = self.on_terminal("", "app", "deploy", file)
         self.assertEqual((code, self.app("list")), (1, "no apps\n"))
-        self.assertIn("Deploy without /domains?", shown)
+        self.assertIn("Deploy without /bandwidth?", shown)
         self.assertIn("/port: is not set", shown)
-        self.assertIn("/domains? [y/N] agora: not confirmed",
+        self.assertIn("/bandwidth? [y/N] agora: not confirmed",
                       self.on_terminal("", "apply", file)[1])
 
     def test_a_terminal_is_asked_before_a_job_runs_as_an_app(self):

@@ -71,22 +71,33 @@ TEST(ShortKeysTest, APartialUpdateChangesOnlyWhatItNames) {
       .text());
 }
 
-TEST(ShortKeysTest, AStrayKeyIsOneWarningAndHasNoEffect) {
+TEST(ShortKeysTest, AKeyThatCannotBeUsedIsAnError) {
   const std::vector<std::pair<std::string, std::string>> cases{
-    {"cmd: x", "image: {name: i}"},
-    {"cmd: x", "port: 80"},
+    {"cmd: x, image: {name: i}", "/image"},
+    {"container: {docker: {image: i}}, image: j", "/image"},
+    {"cmd: x, port: 80", "/port"},
+    {"image: i, port: '80:80'", "/port"},
+    {"image: i, network: host, port: 80", "/port"},
+    {"image: i, networks: [{mode: host}], port: 80", "/port"},
+    {"cmd: x, domains: ['https://a']", "/domains"},
+    {"cmd: x, labels: {HAPROXY_0_VHOST: a}, domains: [b]", "/domains"},
+    {"cmd: x, health: true", "/health"},
+    {"cmd: x, healthChecks: [{protocol: TCP}], health: /", "/health"},
+    {"cmd: x, ports: [], health: /", "/healthChecks(0)"}};
+  for (const auto& [keys, path] : cases) {
+    const read_keys app{keys};
+    ASSERT_EQ(app.found.errors.size(), 1U) << keys;
+    EXPECT_THAT(app.found.errors[0].path, ::testing::StartsWith(path)) << keys;
+    EXPECT_THAT(app.found.warnings, ::testing::IsEmpty()) << keys;
+  }
+}
+
+TEST(ShortKeysTest, AStrayKeyOfNetworksIsOneWarningAndHasNoEffect) {
+  const std::vector<std::pair<std::string, std::string>> cases{
     {"cmd: x", "network: BRIDGE"},
+    {"cmd: x", "network: {groups: [dev]}"},
     {"cmd: x", "allow: 7"},
-    {"cmd: x", "bandwidth: fast"},
-    {"image: i, network: host", "port: 80"},
-    {"cmd: x", "domains: ['https://a']"},
-    {"cmd: x", "health: true"},
-    {"cmd: x, ports: []", "health: /"},
-    {"cmd: x, healthChecks: [{protocol: TCP}]", "health: /"},
-    {"cmd: x, labels: {HAPROXY_0_VHOST: a}", "domains: [b]"},
-    {"container: {docker: {image: i}}", "image: j"},
-    {"image: i", "port: '80:80'"},
-    {"image: i, networks: [{mode: host}]", "port: 80"}};
+    {"cmd: x", "bandwidth: fast"}};
   for (const auto& [keys, stray] : cases) {
     const read_keys app{(keys + ", ").append(stray)};
     EXPECT_EQ(app.text(), read_keys{keys}.spec.DebugString()) << stray;
@@ -215,7 +226,13 @@ std::string random_long_keys(std::mt19937& random) {
                    random);
 }
 
-TEST(ShortKeysTest, AValidAppStaysValidAndReadsBackFromItsExport) {
+TEST(ShortKeysTest, AValidAppReadsBackFromItsExport) {
+  const std::vector<std::vector<std::string>> short_keys{
+    {"image: i"},
+    {"port: 80"},
+    {"allow: []", "allow: [b], bandwidth: 1Gbit"},
+    {"domains: [a, b]"},
+    {"health: /"}};
   for (uint32_t seed = 0; seed < 400; ++seed) {
     std::mt19937 random{seed};
     auto keys = random_long_keys(random);
@@ -225,12 +242,10 @@ TEST(ShortKeysTest, AValidAppStaysValidAndReadsBackFromItsExport) {
     if (keys.find("persistent") == std::string::npos)
       keys += some_of(
         {{"volumes: {/d: 2GiB, e: 1}", "volumes: ['a:/b:ro', /c]"}}, random);
-    keys += some_of({{"image: i"},
-                     {"port: 80"},
-                     {"allow: []", "allow: [b], bandwidth: 1Gbit"},
-                     {"domains: [a, b]"},
-                     {"health: /"}},
-                    random);
+    for (const auto& group : short_keys)
+      if (auto more = keys + some_of({group}, random);
+          read_keys{more}.found.errors.empty())
+        keys = more;
     const read_keys app{keys};
     auto file = to_yaml(with_short_keys(short_form(app.spec), app_short_keys));
     findings found;

@@ -311,11 +311,12 @@ TEST_F(AppHealthTest, EveryViewHasTheSameHealth) {
   EXPECT_TRUE(get("/v2/apps/web")["app"]["health"].is_null());
 }
 
-TEST_F(AppHealthTest, AnAnswerCanBeDeployedAgainButAMistypedKeyIsReported) {
+TEST_F(AppHealthTest, AnAnswerCanBeDeployedAgainButAMistypedKeyIsRefused) {
   put("/web", "'cmd':'v1'");
   EXPECT_EQ(warnings_of(to_json(get("/v2/apps/web?embed=agora")["app"])), "");
-  EXPECT_THAT(warnings_of("{'id':'/web','cmd':'v1','health':{'path':'/'}}"),
-              HasSubstr("/health"));
+  auto refused = request("PUT", "/v2/apps/web", "{'health':{'path':'/'}}");
+  EXPECT_EQ(refused.status, 422);
+  EXPECT_THAT(refused.raw.body, HasSubstr("/health"));
 }
 
 TEST_F(AppHealthTest, ListsAGroupAndRefusesAnUnknownId) {
