@@ -118,9 +118,6 @@ status driver_machine::keep(Call call) {
 }
 
 void driver_machine::pass(Call call) {
-  if (call.type() == Call::ACCEPT && !takes_demands_)
-    for (auto& event : refuse_unsupported(*call.mutable_accept()))
-      events_.push_back(std::move(event));
   if (call.type() == Call::ACCEPT)
     note_accept(call.accept());
   if (call.type() != Call::KILL || !remember_kill(call))

@@ -27,13 +27,13 @@ status driver_machine::set_demands(call_type call) {
       demands_.try_emplace(demand.name(), kept_demand{++demands_made_})
         .first->second.demand
         = demand;
-  if (phase_ == phase::subscribed && takes_demands_)
+  if (phase_ == phase::subscribed)
     send(std::move(call));
   return {};
 }
 
 void driver_machine::repeat_demands() {
-  if (!takes_demands_ || teardown_deadline_)
+  if (teardown_deadline_)
     return;
   std::map<uint64_t, const v1::Demand*> by_age;
   for (const auto& [name, kept] : demands_)

@@ -150,10 +150,6 @@ void driver_machine::receive(Event event, time_point now) {
       if (event.offers().offers().empty())
         return;
       break;
-    case Event::DEMANDS:
-      if (!std::exchange(takes_demands_, true))
-        repeat_demands();
-      break;
     case Event::RESCIND:
       offers_.gone(id_of<offer_id>(event.rescind().offer_id()));
       break;
@@ -172,11 +168,12 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
     return end(fail(errc::conflict, "the master subscribed framework \""
                                       + id.text() + "\" instead of \""
                                       + id_.text() + "\""));
-  if (end_if_restored(event.subscribed().master_info())
-      || (!options_.key.empty() && !begin_keyed(id, now)))
+  if (end_if_restored(event.subscribed().master_info()))
     return;
-  // The master answers only the heartbeats of a scheduler that names its task.
-  if (options_.managed && !options_.managed->task.empty())
+  // The master answers only the heartbeats of a scheduler that has a key or
+  // names its task.
+  if (!options_.key.empty()
+      || (options_.managed && !options_.managed->task.empty()))
     next_heartbeat_ = now + options_.limits.heartbeat_interval;
   new_role_ = {scheduler_role::kind::active};
   id_ = id;
@@ -185,7 +182,6 @@ void driver_machine::on_subscribed(const Event& event, time_point now) {
   subscribe_deadline_.reset();
   events_.push_back(event);
   watch_.begin(now);
-  takes_demands_ = event.subscribed().takes_demands();
   send_waiting(now);
   repeat_demands();
   tick(now);

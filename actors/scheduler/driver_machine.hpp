@@ -196,8 +196,6 @@ private:
   void subscribe(time_point now);
   void on_subscribed(const v1::scheduler::Event& event, time_point now);
   void on_error(const v1::scheduler::Event& event);
-  /// @returns false if the master has ignored the key.
-  bool begin_keyed(const framework_id& id, time_point now);
 
   /// Applies `ends_at_restore`. Returns whether the driver has ended.
   bool end_if_restored(const v1::MasterInfo& master);
@@ -257,8 +255,6 @@ private:
   };
   std::map<std::string, kept_demand> demands_;
   uint64_t demands_made_ = 0;
-  /// Whether the leader does, and with them gangs and preemptible tasks.
-  bool takes_demands_ = false;
 
   /// Waits for a subscription.
   std::deque<call_type> queue_;

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/scheduler/driver_machine.hpp"
-#include "actors/scheduler/scheduler_calls.hpp"
 
 // What the driver machine does for a framework with a key.
 
@@ -21,21 +20,6 @@ void driver_machine::role_given(const session::KeyRole& role) {
   recent_.take({});
   if (teardown_deadline_)
     end({});
-}
-
-bool driver_machine::begin_keyed(const framework_id& id, time_point now) {
-  if (granted_ == scheduler_role::kind::active) {
-    next_heartbeat_ = now + options_.limits.heartbeat_interval;
-    return true;
-  }
-  // An older master has made an ordinary framework, which nothing would fence.
-  if (id_.empty()) {
-    calls_.push_back(calls::teardown());
-    calls_.back().mutable_framework_id()->set_value(id.text());
-  }
-  end(fail(errc::version_mismatch,
-           "the leading master does not know framework keys; upgrade it"));
-  return false;
 }
 
 bool driver_machine::end_if_restored(const v1::MasterInfo& master) {

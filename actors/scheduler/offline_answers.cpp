@@ -2,8 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/scheduler/offline_answers.hpp"
 
-#include <algorithm>
-
 namespace agora {
 
 namespace {
@@ -37,16 +35,6 @@ Event dropped(const v1::Offer::Operation& operation) {
   return event;
 }
 
-Event unsupported(const v1::TaskInfo& task) {
-  auto event = dropped(task, true);
-  auto& status = *event.mutable_update()->mutable_status();
-  status.set_state(v1::TASK_ERROR);
-  status.set_reason(v1::TaskStatus::REASON_TASK_INVALID);
-  status.set_message(
-    "gangs and preemptible tasks need every master to be upgraded");
-  return event;
-}
-
 } // namespace
 
 std::vector<Event> refuse_offline(const v1::scheduler::Call::Accept& accept,
@@ -60,32 +48,6 @@ std::vector<Event> refuse_offline(const v1::scheduler::Call::Accept& accept,
     if (operation.has_id())
       events.push_back(dropped(operation));
   }
-  return events;
-}
-
-std::vector<Event> refuse_unsupported(v1::scheduler::Call::Accept& accept) {
-  std::vector<Event> events;
-  auto needs_support = [&](const v1::TaskInfo& task) {
-    return accept.gang() || task.has_preemptible();
-  };
-  auto& operations = *accept.mutable_operations();
-  for (auto next = operations.begin(); next != operations.end();) {
-    const auto& group = next->launch_group().task_group().tasks();
-    auto is_emptied = std::ranges::any_of(group, needs_support);
-    if (is_emptied)
-      std::ranges::transform(group, std::back_inserter(events), unsupported);
-    if (std::ranges::any_of(next->launch().task_infos(), needs_support)) {
-      auto& tasks = *next->mutable_launch()->mutable_task_infos();
-      auto refused = std::stable_partition(tasks.begin(), tasks.end(),
-                                           std::not_fn(needs_support));
-      std::transform(refused, tasks.end(), std::back_inserter(events),
-                     unsupported);
-      tasks.erase(refused, tasks.end());
-      is_emptied = tasks.empty();
-    }
-    next = is_emptied ? operations.erase(next) : next + 1;
-  }
-  accept.clear_gang();
   return events;
 }
 

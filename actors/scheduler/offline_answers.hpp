@@ -15,11 +15,6 @@ namespace agora {
 std::vector<v1::scheduler::Event>
 refuse_offline(const v1::scheduler::Call::Accept& accept, bool partition_aware);
 
-/// Takes a gang and preemptible tasks out of an ACCEPT, since an older master
-/// would launch them as ordinary ones. Returns a TASK_ERROR for each.
-std::vector<v1::scheduler::Event>
-refuse_unsupported(v1::scheduler::Call::Accept& accept);
-
 /// Tells a scheduler that it does not hold `offer` any more.
 v1::scheduler::Event rescind_offline(const v1::OfferID& offer);
 

@@ -60,13 +60,6 @@ TEST_F(KeyedDriverTest, StepsDownWhenHeartbeatsAreNotAnswered) {
   EXPECT_TRUE(driver.take_close());
 }
 
-TEST_F(KeyedDriverTest, EndsIfAnOlderMasterIgnoresTheKey) {
-  receive(v1::scheduler::Event::SUBSCRIBED);
-  EXPECT_EQ(code_of(driver.end_reason()), errc::version_mismatch);
-  EXPECT_EQ(driver.take_calls().at(0).type(), v1::scheduler::Call::TEARDOWN);
-  EXPECT_THAT(driver.take_events(), testing::IsEmpty());
-}
-
 TEST(StateWatchOfTransactions, TellsAllChangesThatShareAVersion) {
   state_watch watch;
   watch.begin();
