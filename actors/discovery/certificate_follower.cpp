@@ -50,7 +50,7 @@ pool_findings secured_hosts(const pool_changes& pools,
   for (const auto& [name, one] : pools)
     for (const auto& entry : one->backends)
       for (const auto& match : entry.second.routing.matches)
-        // With a port, older schedulers do not take it for a warning.
+        // With a port, the scheduler does not take it for a warning.
         if (auto host = certificate_host(match); is_covered_by(automatic, host))
           found[name].push_back(
             {catalog::Finding::NOTE, host, 0, codes::has_certificate});

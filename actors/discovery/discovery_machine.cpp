@@ -156,7 +156,7 @@ void discovery_machine::take_facts(const source_state& source,
         verifiers_.at(root).set_live(one.framework, one.is_live,
                                      update.received);
   }
-  // An older scheduler of the root has taken over.
+  // A scheduler of the root that runs without TLS has taken over.
   if (!source.root && update.snapshot && !has_facts
       && verifiers_.erase(root) > 0)
     listed_.mark_all_changed();

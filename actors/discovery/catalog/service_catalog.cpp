@@ -173,8 +173,7 @@ void service_catalog::replace(catalog::Snapshot snapshot, bool is_of_tenant) {
         && snapshot.generation() > service->generation())
       restored_ = snapshot.generation();
   }
-  auto generation
-    = snapshot.has_generation() ? snapshot.generation() : restored_;
+  auto generation = snapshot.generation();
   generations_[snapshot.framework()] = generation;
   for (auto& service : *snapshot.mutable_services()) {
     if (!is_service_id(service.definition().id()))

@@ -80,7 +80,7 @@ public:
 
 private:
   /// Takes what a framework says of a service; nothing if it does not list it.
-  /// `generation` is 0 if it is unknown: older schedulers send none.
+  /// `generation` is 0 to keep the one that the service has.
   void update(const std::string& name, std::optional<catalog::Service> listed,
               uint64_t generation);
   bool has_room(const catalog::Service& service) const;

@@ -27,8 +27,6 @@ bool grant_table::put(const std::string& root, catalog::Tenants said) {
   auto& known = roots_[root];
   for (auto& one : *said.mutable_items())
     one.clear_url();
-  if (!said.has_grants())
-    *said.mutable_grants() = known.grants();
   if (said.grants().items().empty())
     said.clear_grants();
   auto has_changed = said.SerializeAsString() != known.SerializeAsString();

@@ -13,7 +13,7 @@ using grantees = std::set<std::string>;
 /// A null `granted` admits all.
 bool admits(const grantees* granted, const std::string& tenant);
 
-/// An older root names only the framework.
+/// Earlier releases have stored only the framework.
 std::string role_of(const catalog::Tenants::Tenant& tenant);
 
 /// What the roots say of their tenants: roles, service ports and grants. No
@@ -21,7 +21,7 @@ std::string role_of(const catalog::Tenants::Tenant& tenant);
 /// the empty one stands for the administrator's own frameworks.
 class grant_table {
 public:
-  /// Replaces what `root` has said; a root too old for grants keeps the last.
+  /// Replaces what `root` has said.
   /// @returns whether anything has changed.
   bool put(const std::string& root, catalog::Tenants said);
 

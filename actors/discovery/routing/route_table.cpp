@@ -64,10 +64,8 @@ void route_table::keep_roots(const std::set<std::string>& roots) {
   for (const auto& entry : owners_.granted().roots())
     if (!roots.contains(entry.first))
       others.push_back(entry.first);
-  catalog::Tenants nothing;
-  nothing.mutable_grants();
   for (const auto& root : others)
-    put_root(root, nothing);
+    put_root(root, {});
 }
 
 void route_table::set_certificates(const certificate_names& files) {

@@ -27,7 +27,6 @@ void catalog_verifier::take_placements(const catalog::Facts& facts) {
     note_change(topic);
   if (!facts.is_complete())
     return;
-  has_placements_ = facts.has_placements();
   for (const auto& entry : services_)
     outdated_.insert(entry.first);
 }
@@ -136,7 +135,7 @@ service_ptr catalog_verifier::verify(const std::string& name,
     // A scheduler may run anywhere. Its address is never routed or probed.
     for (auto& one : *made->mutable_instances())
       one.set_is_confirmed(false);
-  } else if (has_placements_) {
+  } else {
     filter.apply(*made, tenant,
                  before ? *before : catalog::Service::default_instance());
   }

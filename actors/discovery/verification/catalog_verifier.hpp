@@ -81,7 +81,6 @@ private:
   root_identity identity_;
   std::map<std::string, std::string> roles_;
   std::set<std::string> live_;
-  bool has_placements_ = false;
   /// The root also between a snapshot and its stream, while the facts are
   /// fresh.
   fact_source source_ = fact_source::root;

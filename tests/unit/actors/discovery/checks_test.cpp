@@ -41,8 +41,7 @@ protected:
   port_set routed_with(std::map<uint16_t, probe_outcome> faults) {
     source_update update;
     auto& all = update.snapshot.emplace();
-    if (generation > 0)
-      all.set_generation(generation);
+    all.set_generation(generation);
     all.set_framework("f");
     *all.add_services() = service;
     *all.add_services() = other;
@@ -287,9 +286,11 @@ TEST_F(ChecksTest, PortStaysLostWhenItsNewOwnerBecomesUnreachable) {
   EXPECT_EQ(routed_with({}), second);
 }
 
-TEST_F(ChecksTest, FirstGenerationAfterAnUpgradeIsNoRestore) {
-  generation = 0;
-  routed_with({});
+TEST_F(ChecksTest, FirstGenerationOfAStoredServiceIsNoRestore) {
+  catalog::StoredPool stored;
+  *stored.add_services() = service;
+  *stored.add_services() = other;
+  machine = {settings, {stored}, {}};
   generation = 7;
   service.mutable_instances()->DeleteSubrange(0, 1);
   EXPECT_EQ(routed_with({}), second);

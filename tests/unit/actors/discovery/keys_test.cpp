@@ -14,7 +14,7 @@ namespace {
 
 catalog::Service guarded_sample(const std::string& id, sample_labels labels,
                                 const std::string& role = "*") {
-  labels["0_AGORA_HTTP"] = "acl";
+  labels["0_AGORA_HTTP"] = "true";
   auto made = sample(id, labels, 1, 10'000);
   auto& rule = *made.mutable_definition()->add_access();
   rule.set_path("/admin");

@@ -14,7 +14,6 @@ class TenantRoutesTest : public testing::Test {
 protected:
   void SetUp() override {
     said.Clear();
-    said.mutable_grants();
     for (const auto* name : {"a", "a.kid", "ab", "b"})
       said.add_items()->set_framework(name);
     pools.clear();

@@ -59,7 +59,7 @@ TEST_F(TenantRoutesTest, RulesOwnTheirPathsAndDomains) {
   EXPECT_EQ(deploy("b/web", {}, "path_beg /web2"), "");
 }
 
-TEST_F(TenantRoutesTest, GrantEvictsAndOutlastsARestartAndAnOlderRoot) {
+TEST_F(TenantRoutesTest, GrantEvictsAndOutlastsARestart) {
   route("b/web", "login.a.example");
   // A bad label must not be a way to keep the claim.
   deploy("b/web", {{"0_VHOST", "login.a.example"}, {"0_AUTH", "x"}});
@@ -71,9 +71,6 @@ TEST_F(TenantRoutesTest, GrantEvictsAndOutlastsARestartAndAnOlderRoot) {
   restart();
   EXPECT_EQ(served_by("x.a.example"), "");
   said.clear_grants();
-  announce();
-  EXPECT_EQ(served_by("x.a.example"), "");
-  said.mutable_grants();
   announce();
   EXPECT_EQ(served_by("x.a.example"), "b");
 }

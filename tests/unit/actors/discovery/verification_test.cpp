@@ -38,7 +38,7 @@ protected:
     sync();
   }
 
-  void connect_root(const std::string& facts = "has_placements: true") {
+  void connect_root(const std::string& facts = {}) {
     source_update update;
     auto& all = update.snapshot.emplace();
     all.set_framework("root");
@@ -299,7 +299,7 @@ TEST_F(VerificationTest, WithoutRootAndMastersFreePortsAreRouted) {
   tell("a", parsed<catalog::Change>("id: '/web' removed: true"));
   deliver({}, false);
   EXPECT_THAT(routed("b"), ElementsAre("h:100", "h:101"));
-  connect_root("has_placements: true " + task("b", "free", 101));
+  connect_root(task("b", "free", 101));
   pass_grace_period();
   EXPECT_THAT(routed("b"), ElementsAre("h:101"));
 }
@@ -332,7 +332,7 @@ TEST_F(VerificationTest, RestoredMastersTakeNoRouteAndNoDateAway) {
   list("a", "1", 100);
   record_claims();
   deliver({}, false);
-  tell_as_masters("is_complete: true has_placements: true", catalog::Tenants{});
+  tell_as_masters("is_complete: true", catalog::Tenants{});
   list("a", "false", 101);
   EXPECT_THAT(routed("a"), ElementsAre("h:100"));
   deliver({});
@@ -343,23 +343,13 @@ TEST_F(VerificationTest, RestoredMastersTakeNoRouteAndNoDateAway) {
 TEST_F(VerificationTest, InstanceThatARestoreHasLostWaitsForItsAgent) {
   tell_facts(task("a", "1", 100));
   list("a", "1", 100);
-  tell_facts("is_complete: true has_placements: true");
+  tell_facts("is_complete: true");
   pass_grace_period();
   EXPECT_THAT(routed("a"), ElementsAre("h:100"));
   tell_facts("agents {id: '1' host: 'h' http_port: 51}");
   EXPECT_THAT(routed("a"), ElementsAre("h:100"));
   pass_grace_period();
   EXPECT_THAT(routed("a"), IsEmpty());
-}
-
-TEST_F(VerificationTest, ChecksBeginOnceRootAndMastersAreUpgraded) {
-  announce();
-  list("a", "1", 100);
-  connect_root("has_placements: false");
-  list("a", "far", 100, instance::READY, "elsewhere");
-  EXPECT_EQ(routed("a").size(), 2U);
-  connect_root();
-  EXPECT_THAT(routed("a"), ElementsAre("h:100"));
 }
 
 TEST_F(VerificationTest, BackdatedClaimDoesNotGetAFreedName) {
