@@ -429,7 +429,7 @@ void batch_steps::job_ended(batch_self self, size_t index) {
   output->task = entry.task;
   output->out = open_capture(self, entry.what.name, ".out");
   output->err = open_capture(self, entry.what.name, ".err");
-  // An older or a restarted agent tells no sizes.
+  // A restarted agent tells no sizes.
   const auto& end = entry.last;
   if (!end.has_stdout_bytes() || end.stdout_bytes() > 0)
     fetch_stream(self, index, "stdout", output->out, output);

@@ -239,7 +239,6 @@ std::string job_line(const job& what) {
   fields["retries"].set_number_value(what.retries);
   if (what.isolated)
     fields["isolated"].set_bool_value(true);
-  // Left out by default: an older tool refuses a list with these keys.
   if (what.size.gpus > 0)
     fields["gpus"].set_number_value(what.size.gpus);
   if (what.precedence.preemptible)

@@ -2,39 +2,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/kit/requirements.hpp"
-
-#include "agora/service/key_options.pb.h"
+#include <google/protobuf/message.h>
 
 #include <memory>
 #include <vector>
 
 namespace agora::service {
 
-/// The fields within a message, at any depth, that name a feature. Their
-/// options are read once, so that checking a definition visits no other field.
+/// The fields within a message, at any depth, that have the option key::since.
+/// The options are read once, so that checking a definition visits no other
+/// field.
 class key_guards {
 public:
-  /// @param option key::feature or key::job_feature.
   /// @pre `type` does not contain itself.
-  key_guards(const google::protobuf::Descriptor& type,
-             const decltype(key::feature)& option);
+  explicit key_guards(const google::protobuf::Descriptor& type);
 
-  /// Adds the features of the keys that `message` uses. A flag that is false
-  /// and an empty list are not in use.
-  void add_used(const google::protobuf::Message& message,
-                kit::feature_set& used) const;
-
-  /// All features that the fields name.
-  kit::feature_set declared() const;
+  /// Whether `message` uses one of those keys. A flag that is false and an
+  /// empty list are not in use.
+  bool uses_new_key(const google::protobuf::Message& message) const;
 
 private:
   struct guard {
     const google::protobuf::FieldDescriptor* field;
-    /// Empty if only fields further in name one.
-    std::string_view feature;
-    /// Null unless some do.
+    /// Null if the field itself is new.
     std::unique_ptr<key_guards> inner;
+
+    bool is_used_by(const google::protobuf::Message& message) const;
   };
 
   std::vector<guard> guards_;

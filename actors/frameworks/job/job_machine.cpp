@@ -122,6 +122,8 @@ status job_machine::load(const std::string& key, const std::string& value) {
   auto& context = parts_->context;
   if (key == scheduler_key)
     return parts_->restore.load(value);
+  if (kit::requirements::has_key(key))
+    return context.jobs.requirements.load(key);
   if (context.jobs.load(key, value) || context.runs.load(key, value)
       || context.requests.load(key, value)
       || context.backfills.load(key, value))

@@ -31,8 +31,8 @@ public:
   /// It is present once that is durable.
   void create();
 
-  /// Forgets a companion that was torn down, which lets an older release run
-  /// the owner again. After any other `reason`, the companion still exists.
+  /// Forgets a companion that was torn down. After any other `reason`, the
+  /// companion still exists.
   void driver_ended(const status& reason);
 
   presence state() const {

@@ -51,7 +51,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           state/service_table.cpp tenants/cluster_directory.cpp
           tenants/discovered_services.cpp tenants/framework_handler.cpp
           tenants/tenant_names.cpp tenants/placement_directory.cpp
-          balancing/claim_store.cpp state/used_features.cpp
+          balancing/claim_store.cpp
           balancing/traffic_split.cpp traffic/traffic_table.cpp
           canary/canary_handler.cpp canary/canary_judge.cpp
           canary/canary_watch.cpp canary/error_tally.cpp canary/wait_watch.cpp

@@ -43,9 +43,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   context.framework_id = what.framework_id().value();
   orphans.subscribed(what.generation());
   launches.subscribed(what);
-  reservations.subscribed(what);
-  context.reads_usage = what.reads_usage();
-  context.pulls_images = what.pulls_images();
+  reservations.retry_growth();
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.
   auto leader = to_string(
@@ -66,6 +64,8 @@ void service_machine::disconnected() {
 }
 
 status service_machine::load(const std::string& key, const std::string& value) {
+  if (kit::requirements::has_key(key))
+    return context.table.requirements.load(key);
   if (cluster_network.load(key, value))
     return {};
   if (key.starts_with(receipt_table::prefix))
@@ -74,10 +74,8 @@ status service_machine::load(const std::string& key, const std::string& value) {
     return releases.load(value);
   if (key.starts_with(variable_table::prefix))
     return variables.load(value);
-  return key.starts_with(claim_store::prefix)
-             && !context.table.requirements.load(key)
-           ? claims.load(value)
-           : context.table.load(key, value);
+  return key.starts_with(claim_store::prefix) ? claims.load(value)
+                                              : context.table.load(key, value);
 }
 
 void service_machine::begin() {

@@ -28,7 +28,7 @@ enum class attempt_outcome : uint8_t {
   /// It was killed, presumably because another task of its gang has ended.
   gang_broken,
   /// Its launch was lost with a leader or a session, before the log had it.
-  /// Older schedulers do not know this value, so it is not stored.
+  /// This value is not stored.
   unlogged,
 };
 

@@ -116,7 +116,7 @@ std::optional<v1::TaskStatus> take_outputs(const Job& job, active_run& run,
   update.set_message(is_stripped ? "it finished, but its outputs were lost"
                      : update.has_data()
                        ? text_of(outputs.error())
-                       : "its agent is too old for outputs; upgrade it");
+                       : "it finished, but its executor reported no outputs");
   return update;
 }
 

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/state/job_table.hpp"
 
-#include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/definition/key_guards.hpp"
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/model/job_codec.hpp"
@@ -21,20 +20,9 @@ std::string definition_key(const std::string& id, uint64_t version) {
   return definition_prefix + id + "@" + std::to_string(version);
 }
 
-const service::key_guards& job_guards() {
-  static const service::key_guards guards{*Job::descriptor(), key::job_feature};
-  return guards;
-}
-
-kit::feature_set features_of(const Job& definition) {
-  kit::feature_set used;
-  job_guards().add_used(definition, used);
-  if (service::is_on_cluster_network(definition.task()))
-    used.insert(kit::feature::cluster_network);
-  if (handles_failure(definition.trigger())
-      || !array_source_of(definition).empty())
-    used.insert(kit::feature::pipelines);
-  return used;
+bool needs_this_release(const Job& definition) {
+  static const service::key_guards guards{*Job::descriptor()};
+  return guards.uses_new_key(definition);
 }
 
 /// The job's ready parents, at their positions in a new definition.
@@ -61,10 +49,6 @@ Job job_entry::definition(uint64_t version) const {
   Job parsed;
   parsed.ParseFromString(versions.at(version));
   return parsed;
-}
-
-kit::feature_set job_table::declared_features() {
-  return job_guards().declared();
 }
 
 const job_entry* job_table::find(const std::string& id) const {
@@ -116,8 +100,8 @@ job_entry& job_table::define(const Job& definition, timestamp now) {
   }
   record.clear_due();
   record.clear_held();
-  requirements_.note(definition_key(definition.id(), record.version()),
-                     features_of(definition));
+  requirements.note(definition_key(definition.id(), record.version()),
+                    needs_this_release(definition));
   add_version(job, record.version(), definition);
   index(job, definition);
   commits_.write(definition_key(job.id, record.version()),
@@ -174,8 +158,8 @@ void job_table::erase_version(job_entry& job, uint64_t version) {
     roles_.erase(definition.task().role());
   job.versions.erase(version);
   commits_.write(definition_key(job.id, version), std::nullopt);
-  requirements_.note(definition_key(job.id, version), {});
-  requirements_.erase_unused();
+  requirements.note(definition_key(job.id, version), false);
+  requirements.erase_unused();
 }
 
 void job_table::erase(job_entry& job) {
@@ -188,8 +172,6 @@ void job_table::erase(job_entry& job) {
 }
 
 bool job_table::load(const std::string& key, const std::string& value) {
-  if (requirements_.load(key))
-    return true;
   if (key.starts_with(definition_prefix)) {
     auto rest = std::string_view{key}.substr(key.rfind('@') + 1);
     auto version = take_key_number<uint64_t>(rest);
@@ -198,7 +180,7 @@ bool job_table::load(const std::string& key, const std::string& value) {
         || key != definition_key(definition.id(), *version))
       return false;
     add_version(jobs_[definition.id()], *version, definition);
-    requirements_.note_loaded(key, features_of(definition));
+    requirements.note_loaded(key, needs_this_release(definition));
     return true;
   }
   auto* job = key.starts_with(job_prefix)

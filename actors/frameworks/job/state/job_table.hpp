@@ -81,7 +81,8 @@ struct job_entry {
 /// The stored jobs in memory. Each change is also queued as a write.
 class job_table {
 public:
-  explicit job_table(kit::commit_queue& commits) : commits_(commits) {
+  explicit job_table(kit::commit_queue& commits)
+    : requirements(commits), commits_(commits) {
     // nop
   }
 
@@ -118,9 +119,9 @@ public:
   /// @returns false unless it is a valid record of this table.
   bool load(const std::string& key, const std::string& value);
 
-private:
-  static kit::feature_set declared_features();
+  kit::requirements requirements;
 
+private:
   void add_version(job_entry& job, uint64_t version, const Job& definition);
   void index(job_entry& job, const Job& definition);
 
@@ -131,7 +132,6 @@ private:
   job_graph graph_;
   std::map<std::string, size_t> roles_;
   size_t bytes_ = 0;
-  kit::requirements requirements_{commits_, declared_features()};
 };
 
 /// Whether two schedules plan the same times.

@@ -167,7 +167,7 @@ kit::route_result run_route(state_handler handler, api_call call) {
                  && handler.kind != kit::route_kind::heartbeat;
   if (changes && call.view.orphans.is_recovering())
     return {unavailable(recovering_text)};
-  // Older tools reset a delay twice under the key of a restore.
+  // The admin tool may reset a delay twice under the key of one restore.
   auto name = changes && handler.run != reset_delay ? kit::receipt_name_of(call)
                                                     : kit::receipt_name{};
   // Nothing is changed, so nothing is audited.

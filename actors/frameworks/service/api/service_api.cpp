@@ -38,7 +38,7 @@ void split_pod_suffix(std::vector<std::string>& path) {
 kit::route_result describe_caller(const kit::api_call& call) {
   const auto& who = call.request.principal;
   auto project = project_of(call);
-  // An older discovery would give the token its whole role.
+  // A caller that ignores `project` would give the token its whole role.
   if (project && !call.flag("knowsProjects"))
     return {access_response(outside_of(project))};
   json_value body = json_object{{"secure", is_authenticated(who)}};

@@ -81,9 +81,8 @@ void autoscale_handler::run_if_due() {
 
 void autoscale_handler::ask() {
   std::vector<const instance_map*> all;
-  if (context_.reads_usage)
-    for (const auto& entry : services_)
-      all.push_back(&context_.table.find(entry.first)->instances);
+  for (const auto& entry : services_)
+    all.push_back(&context_.table.find(entry.first)->instances);
   usage_.ask(all, context_.commits);
   unkept_.expire(context_.now);
 }
@@ -133,10 +132,6 @@ void autoscale_handler::scale(service_entry& service, measured_service& state) {
   state.load
     = estimate_load(app, state.used, traffic_.requests_per_second(service.id),
                     traffic_.coverage(service.id));
-  if (!context_.reads_usage
-      && (app.autoscale().has_cpu_percent()
-          || app.autoscale().has_mem_percent()))
-    state.load.missing = "the leading master is too old to pass usage on";
   // A canary may last for days, and leaves the old version whole.
   if (is_deploying && !service.has_canary())
     state.load.missing = "a deployment is running";

@@ -41,8 +41,8 @@ std::string why_not_held(const service_table& table, const std::string& id) {
       if (is_proxy_kind(output.kind()) && !output.holds()
           && !leaves_out(one, output.kind(), id))
         return "balancer " + name + "/" + output.kind()
-               + " cannot hold requests, because its release or its loaded "
-                 "configuration is too old";
+               + " cannot hold requests, because its loaded configuration is "
+                 "too old";
   return {};
 }
 

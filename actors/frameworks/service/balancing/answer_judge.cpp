@@ -138,7 +138,7 @@ listening answer_judge::needed_of(const subject& what) const {
   for (const auto& [id, one] : service_.instances)
     if (one.record.config() == before.config() && one.is_proven()
         && !one.is_unreachable() && !one.record.stopping()
-        && !is_opaque(context_, one, before))
+        && !is_opaque(one, before))
       return listening::openly;
   return has_domain(before.app(), index, has_rule_) ? listening::on_loopback
                                                     : listening::nowhere;
@@ -211,7 +211,7 @@ answer_judge::check(const subject& what, listening needed, bool is_gate) const {
   const auto& one = what.one;
   if (live_port(one.record, what.launched, what.port) == 0)
     return std::nullopt;
-  auto how = is_opaque(context_, one, what.launched)
+  auto how = is_opaque(one, what.launched)
                ? listening::openly
                : listening_of(one, what.launched, what.port);
   auto is_closed

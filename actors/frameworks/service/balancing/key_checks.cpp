@@ -33,7 +33,7 @@ const char* lack_for_key(const balancer& from, const std::string& key) {
     if (std::ranges::count(output.keys(), key) > 0)
       return nullptr;
     else if (is_running_proxy(output) && output.keys().empty())
-      lack = "it needs an upgrade";
+      lack = "it has not reported its keys";
     else if (output.kind() == "haproxy")
       lack = key == balancer_keys::users
                ? "it needs the --master of a secure cluster"
@@ -42,7 +42,7 @@ const char* lack_for_key(const balancer& from, const std::string& key) {
 }
 
 /// A proxy reports its keys with its first catalog. Until then, a balancer that
-/// has restarted would pass for an older one.
+/// has restarted would seem to honour none.
 bool has_told_keys(const balancer& from) {
   return std::ranges::any_of(from.outputs, is_running_proxy)
          && std::ranges::all_of(from.outputs, [](const auto& output) {

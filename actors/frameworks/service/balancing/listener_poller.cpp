@@ -24,9 +24,9 @@ int running_tasks_of(const instance& one) {
     one.record.tasks(), v1::TASK_RUNNING, &InstanceRecord::Task::state));
 }
 
-bool can_be_listed(const service_context& context, const Spec& launched) {
+bool can_be_listed(const Spec& launched) {
   const auto& app = launched.app();
-  return context.reads_usage && !app.has_executor() && !is_framework(app)
+  return !app.has_executor() && !is_framework(app)
          && (has_own_network(app) || wants_exclusive_ports(launched, app));
 }
 
@@ -72,9 +72,8 @@ std::optional<listening> listening_of(const instance& one, const Spec& launched,
   return best;
 }
 
-bool is_opaque(const service_context& context, const instance& one,
-               const Spec& launched) {
-  return !can_be_listed(context, launched)
+bool is_opaque(const instance& one, const Spec& launched) {
+  return !can_be_listed(launched)
          || one.listening.failures >= listless_answers_limit;
 }
 
@@ -124,7 +123,7 @@ void listener_poller::ask_if_due() {
     if (read.queued_at != due)
       continue;
     read.queued_at = 0;
-    if (launched == nullptr || !can_be_listed(context_, *launched))
+    if (launched == nullptr || !can_be_listed(*launched))
       continue;
     if (next_listing(one, context_.now) <= context_.now) {
       if (read.lacks_list && read.lists < running_tasks_of(one)

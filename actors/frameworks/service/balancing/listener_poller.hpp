@@ -11,10 +11,9 @@ namespace agora::service {
 std::optional<listening> listening_of(const instance& one, const Spec& launched,
                                       int index);
 
-/// Whether nobody can say what the instance listens on, as with an older agent.
-/// It then gets the benefit of the doubt.
-bool is_opaque(const service_context& context, const instance& one,
-               const Spec& launched);
+/// Whether nobody can say what the instance listens on, as with a custom
+/// executor. It then gets the benefit of the doubt.
+bool is_opaque(const instance& one, const Spec& launched);
 
 /// Asks the agents what instances listen on: those that have promised a port,
 /// and all of a service while one of them awaits an answer. It asks often while

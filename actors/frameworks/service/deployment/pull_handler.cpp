@@ -20,10 +20,8 @@ namespace agora::service {
 namespace {
 
 constexpr timestamp pull_call_pause = 1'000;
-/// An older agent answers none. After any answer, silence is more likely a
-/// partition, which the master notices in time.
-constexpr int unanswered_calls_limit = 5;
-constexpr int later_unanswered_calls_limit = 120;
+/// Silence is most likely a partition, which the master notices in time.
+constexpr int unanswered_calls_limit = 120;
 
 /// The app, or a pod's containers, as far as they have images.
 std::vector<App> image_users(const Spec& spec) {
@@ -85,8 +83,8 @@ std::optional<timestamp> pull_handler::hold_kills(service_entry& service,
   for (auto& [id, one] : service.instances)
     one.next_images.is_awaited = false;
   const auto* target = goal.target();
-  if (!context_.pulls_images || target == nullptr || !goal.replaces
-      || plan.available >= plan.wanted || !has_local_volume(target->app()))
+  if (target == nullptr || !goal.replaces || plan.available >= plan.wanted
+      || !has_local_volume(target->app()))
     return std::nullopt;
   std::optional<timestamp> next;
   std::erase_if(plan.kill, [&](const std::string& id) {
@@ -121,8 +119,7 @@ bool pull_handler::pull(const std::string& id, instance& which,
     return true;
   }
   progress.unanswered = is_connected ? progress.unanswered + 1 : 0;
-  if (progress.unanswered > (progress.has_answer ? later_unanswered_calls_limit
-                                                 : unanswered_calls_limit))
+  if (progress.unanswered > unanswered_calls_limit)
     return false;
   if (progress.request == 0) {
     progress.request = last_request_
@@ -150,7 +147,6 @@ void pull_handler::take_result(const v1::ImagePull& result) {
     return;
   constexpr size_t detail_bytes = 100;
   progress.unanswered = 0;
-  progress.has_answer = true;
   progress.detail.clear();
   if (result.state() == v1::ImagePull::PULLING) {
     progress.detail = valid_utf8(result.message().substr(0, detail_bytes));

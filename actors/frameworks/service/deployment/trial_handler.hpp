@@ -12,7 +12,7 @@ namespace agora::service {
 // `minReadySeconds`. Time alone proves nothing: the report of a crash may be
 // held up by a partition or a failover. So a trial ends only when the agent
 // says that the task still runs. The question is a WRITE_FILES call without
-// files, which agents of earlier releases answer too.
+// files.
 
 /// Asks the agents about the instances whose time is over.
 /// @returns when there is more to ask.

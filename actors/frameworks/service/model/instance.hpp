@@ -52,9 +52,8 @@ struct pull_progress {
   /// Of the present attempt; 0 between two.
   uint64_t request = 0;
   timestamp ask_at = 0;
-  /// The calls since the last answer, and whether there was one.
+  /// The calls since the last answer.
   int unanswered = 0;
-  bool has_answer = false;
   /// The instance is kept for the pull.
   bool is_awaited = false;
   /// What it pulls now, and how far it is, for people.

@@ -57,12 +57,6 @@ void add_image_pin(const Spec& spec, const App& app, v1::TaskInfo& task) {
     asked.set_digest(pin->digest());
   else if (pin->has_pulled_at())
     asked.set_must_pull(true);
-  // An agent of an older release knows no pins, and would start its cached tag.
-  auto& container = *task.mutable_container();
-  if (pin->has_pulled_at() && container.has_docker())
-    container.mutable_docker()->set_force_pull_image(true);
-  else if (pin->has_pulled_at())
-    container.mutable_mesos()->mutable_image()->set_cached(false);
 }
 
 void use_pinned_image(const Spec& spec, App& copy) {

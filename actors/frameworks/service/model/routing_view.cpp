@@ -56,10 +56,8 @@ void describe_http(const App& app, catalog::Definition& into,
     *into.mutable_http() = http;
     into.mutable_http()->clear_paths();
     add_access(app, into);
-    auto restricts
-      = !http.paths().empty() || http.https_only() || http.has_prefix();
     for (auto index : http_key_ports(app, into.has_rule()))
-      labels[http_marker_of(index)] = restricts ? "acl" : "true";
+      labels[http_marker_of(index)] = "true";
   }
   // Docker's ports never cut a slow answer off.
   if (auto seconds = http_timeout_of(app);
@@ -111,7 +109,7 @@ void add_next_access(const App& routed, const App& next,
   for (auto index : http_key_ports(routed, into.has_rule())) {
     auto& label = *into.add_labels();
     label.set_key(http_marker_of(index));
-    label.set_value("acl");
+    label.set_value("true");
   }
 }
 

@@ -18,12 +18,6 @@ constexpr timestamp growth_retry_pause = 2'000;
 
 } // namespace
 
-void reservation_handler::subscribed(
-  const v1::scheduler::Event::Subscribed& what) {
-  master_changes_volumes_ = what.changes_volumes();
-  retry_growth();
-}
-
 void reservation_handler::retry_growth() {
   for (auto& [service, waits] : growing_) {
     for (auto& entry : waits)
@@ -35,11 +29,6 @@ void reservation_handler::retry_growth() {
 void reservation_handler::ask_to_grow(const std::string& id, int index,
                                       growth_wait& wait) {
   wait.ask_at = context_.now + growth_retry_pause;
-  if (!master_changes_volumes_) {
-    wait.obstacle = "the masters must be upgraded";
-    wait.is_refused = true;
-    return;
-  }
   const auto& record = context_.table.reservations.at(id);
   v1::scheduler::Call call;
   call.set_type(v1::scheduler::Call::GROW_VOLUME);
@@ -77,10 +66,6 @@ reservation_handler::review_growth(const service_entry& service) {
       next = std::min(wait.ask_at, next.value_or(wait.ask_at));
     }
   }
-  // An older scheduler would report success, and grow nothing.
-  context_.table.requirements.note(
-    "growth of " + service.id,
-    next ? kit::feature_set{kit::feature::volume_changes} : kit::feature_set{});
   if (!next)
     growing_.erase(service.id);
   return next;

@@ -28,8 +28,8 @@ constexpr timestamp offer_gap = 60'000;
 /// Shorter than the pause between two offers of a declined agent.
 constexpr timestamp partial_timeout = 3'000;
 
-/// The master refuses a RETAIN until all masters are upgraded, and a RESTORE
-/// until the agent has confirmed the RETAIN. It then offers the agent at once.
+/// The master refuses a RESTORE until the agent has confirmed the RETAIN. It
+/// then offers the agent at once.
 constexpr timestamp volume_retry_pause = 1'000;
 
 /// Keeps an ACCEPT below the master's limits.
@@ -383,11 +383,9 @@ reservation_handler::take_restores(const v1::Offer& offer,
       save(id);
       return true;
     }
-    // The data must be retained first. An older master would drop the former
-    // id.
+    // The data must be retained first.
     if (record.has_former_id()
-        && (!master_changes_volumes_
-            || context_.table.reservations.contains(record.former_id())))
+        && context_.table.reservations.contains(record.former_id()))
       return false;
     if (spec != nullptr && operations.size() < release_operations_limit
         && take_attempt(id))

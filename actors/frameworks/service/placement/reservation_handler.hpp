@@ -117,15 +117,14 @@ public:
     [[nodiscard]] std::string text() const;
   };
 
-  void subscribed(const v1::scheduler::Event::Subscribed& what);
-
   /// Asks the master to grow the volumes that are smaller than the target's.
   /// @returns when to call it again; nothing once all have grown.
   std::optional<timestamp> review_growth(const service_entry& service);
 
   void take_growth(const v1::VolumeGrown& answer);
 
-  /// Asks again at once, because the user may have made room.
+  /// Asks again at once, after a subscription or because the user may have made
+  /// room.
   void retry_growth();
 
   /// A refused one if there is any; null if no volume of the service waits.
@@ -184,7 +183,6 @@ private:
   timestamp ask_at_ = 0;
   /// By service and persistence id.
   std::map<std::string, std::map<std::string, growth_wait>> growing_;
-  bool master_changes_volumes_ = false;
 };
 
 } // namespace agora::service

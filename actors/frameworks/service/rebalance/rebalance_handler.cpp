@@ -11,8 +11,8 @@ namespace agora::service {
 namespace {
 
 constexpr timestamp plan_review_interval = 1'000;
-/// An older scheduler keeps a plan without making its moves, and they must not
-/// come as a surprise weeks later. An ended plan is forgotten then, too.
+/// The moves of a plan that was held up, or comes from a backup, must not come
+/// as a surprise weeks later. An ended plan is forgotten then, too.
 constexpr timestamp plan_lifetime = 86'400'000;
 constexpr size_t plan_failure_bytes = 1'000;
 

@@ -166,7 +166,7 @@ void orphan_finder::take_page(const page& listed) {
     ask_at_ = context_.now + recovery_poll_interval;
     return;
   }
-  if (pass.after.empty() && listed.has_unconfirmed())
+  if (pass.after.empty())
     pass.unconfirmed = listed.unconfirmed();
   for (const auto& orphan : listed.orphans()) {
     pass.after = orphan.status().task_id().value();
@@ -358,8 +358,7 @@ void orphan_finder::finish(const listing& done) {
       context_.commits.call(calls::acknowledge(*update));
   }
   deferred_.erase(deferred_.begin(), end);
-  if (done.unconfirmed)
-    take_confirmation(*done.unconfirmed);
+  take_confirmation(done.unconfirmed);
   auto& table = context_.table;
   if (is_recovering()) {
     auto& restore = *table.groups.at("/").mutable_restore();

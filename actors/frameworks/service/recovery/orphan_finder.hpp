@@ -66,9 +66,8 @@ private:
     std::set<std::string> approved = {};
     /// By instance: the tasks without recovery data.
     std::map<std::string, bare_instance> bare = {};
-    /// Of the first page, as an agent may attach between two. Unset by older
-    /// masters.
-    std::optional<bool> unconfirmed = {};
+    /// Of the first page, as an agent may attach between two.
+    bool unconfirmed = false;
   };
 
   void ask(listing pass);

@@ -40,10 +40,6 @@ struct service_context {
   };
   /// The leading master's; empty if it has no fault domain.
   std::string home_region;
-  /// An older master would refuse READ_USAGE.
-  bool reads_usage = false;
-  /// The same for PULL_IMAGE.
-  bool pulls_images = false;
   /// How long a kill waits for the balancers, at most.
   timestamp drain_timeout = default_drain_timeout.count();
 };

@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/state/service_table.hpp"
 
+#include "actors/frameworks/definition/key_guards.hpp"
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/state/succession.hpp"
-#include "actors/frameworks/service/state/used_features.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -23,6 +23,11 @@ std::string version_key(const std::string& id, timestamp version) {
 
 std::string group_key(const std::string& id) {
   return id == "/" ? "group" : "group" + id;
+}
+
+bool needs_this_release(const Spec* spec) {
+  static const key_guards guards{*Spec::descriptor()};
+  return spec != nullptr && guards.uses_new_key(*spec);
 }
 
 /// What to write for a record of a map: nothing erases its key.
@@ -95,15 +100,13 @@ const Spec* service_entry::find_config(timestamp config) const {
 
 service_table::service_table(kit::commit_queue& commits)
   : deleted(commits),
-    requirements(commits, declared_features()),
+    requirements(commits),
     commits_(commits),
     port_users_(UINT16_MAX + 1) {
   groups.try_emplace("/");
 }
 
 status service_table::load(const std::string& key, const std::string& value) {
-  if (requirements.load(key))
-    return {};
   if (key.starts_with(deleted_table::prefix))
     return deleted.load(value);
   auto kind = key.substr(0, key.find('/'));
@@ -157,8 +160,6 @@ void service_table::finish_loading() {
   std::erase_if(balancers, [&](const auto& entry) {
     return entry.second.record.is_lost() && lost_balancers.insert(entry).second;
   });
-  for (const auto& [id, record] : reservations)
-    requirements.note(id, features_of(record));
   for (auto& [id, service] : services) {
     service.id = id;
     if (!service.record.has_old_version() && lock_of(service) != nullptr)
@@ -357,7 +358,8 @@ void service_table::note_requirements(const service_entry& service) {
     &service.last_spec(), service.old_spec(),
     lock_of(service) != nullptr ? &service.record.original() : nullptr};
   if (std::exchange(service.noted_specs, specs) != specs)
-    requirements.note(service.id, features_of({specs[0], specs[1], specs[2]}));
+    requirements.note(service.id,
+                      std::ranges::any_of(specs, needs_this_release));
 }
 
 void service_table::save_service(const service_entry& service) {
@@ -367,7 +369,7 @@ void service_table::save_service(const service_entry& service) {
 }
 
 void service_table::erase_service(const std::string& id) {
-  requirements.note(id, {});
+  requirements.note(id, false);
   index_.erase(id);
   auto removed = services.extract(id);
   account(removed.mapped(), -1);
@@ -439,9 +441,6 @@ void service_table::save_rule(const std::string& id) {
 }
 
 void service_table::save_reservation(const std::string& id) {
-  auto found = reservations.find(id);
-  requirements.note(id, found != reservations.end() ? features_of(found->second)
-                                                    : kit::feature_set{});
   commits_.write("reserved/" + id, stored_form(reservations, id));
 }
 

@@ -260,7 +260,7 @@ public:
   /// @pre It has no target and no instances.
   void erase_service(const std::string& id);
 
-  /// Notes what the versions that it may still run need of a scheduler.
+  /// Notes whether a version that it may still run needs this release.
   void note_requirements(const service_entry& service);
 
   void save_service(const service_entry& service);

@@ -9,10 +9,7 @@ namespace agora::service {
 
 std::string
 tenant_names::tenant_of(const v1::FrameworkStatus& framework) const {
-  // An older master reports only the roles of managed frameworks.
-  const auto& role = framework.has_role()
-                       ? framework.role()
-                       : framework.lineage().declaration().role();
+  const auto& role = framework.role();
   if (roles.empty() || role == "*")
     return {};
   std::string innermost;

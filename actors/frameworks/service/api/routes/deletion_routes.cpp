@@ -138,13 +138,10 @@ std::string explain_restore(const api_call& call, const std::string& id) {
   std::string disks;
   for (const auto& volume : record.disk_volumes())
     disks += (disks.empty() ? ", on " : " and ") + disk_name_of(volume);
-  if (record.has_former_id())
-    disks += ". A new id also needs that agent and all masters to be upgraded";
   if (record.resources().empty())
     return start
-           + "is restored when that agent has set the data aside, which an "
-             "older version does not, and is offered with disk for its "
-             "volumes"
+           + "is restored when that agent has set the data aside, and is "
+             "offered with disk for its volumes"
            + disks + ".";
   return start
          + "has not run since it was restored. If its data is gone, `agora app "

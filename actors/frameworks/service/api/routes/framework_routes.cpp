@@ -30,8 +30,8 @@ http_response deploy_child(api_call& call, const std::string& id,
 std::optional<http_response> refusal_of_children(const api_call& call) {
   if (call.table().scope.runs_frameworks()
       && !call.view.frameworks.is_current())
-    return unavailable("The master has not listed this framework's children; "
-                       "are all masters upgraded?");
+    return unavailable(
+      "The master has not listed this framework's children yet");
   return std::nullopt;
 }
 

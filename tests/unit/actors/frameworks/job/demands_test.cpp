@@ -88,13 +88,5 @@ TEST_F(JobMachineTest, DemandsStayWithinTheLimitOfTasks) {
   EXPECT_EQ(demand("/a").count(), 1U);
 }
 
-TEST_F(JobMachineTest, OlderSchedulersAreFencedWhileADefinitionNeedsDemands) {
-  deploy("/a", "gang: 2");
-  fail_over();
-  EXPECT_TRUE(stored.contains("requires/demands"));
-  deploy("/a");
-  EXPECT_FALSE(stored.contains("requires/demands"));
-}
-
 } // namespace
 } // namespace agora::jobs

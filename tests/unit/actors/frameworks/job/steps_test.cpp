@@ -32,7 +32,6 @@ TEST_P(JobStepTest, AFailureStepGetsValuesAcrossSkippedSteps) {
   deploy("/c", "after: b");
   deploy("/alert", "after: c, trigger: failure, parameters: {TO: ops}");
   deploy("/page", "after: alert");
-  EXPECT_TRUE(stored.contains("requires/pipelines"));
   auto run = start_with("TO", "me");
   finish(launch("/a"), "DIR=old\nDIR=$(a)=b\r\n");
   report(launch("/b"), v1::TASK_FAILED);

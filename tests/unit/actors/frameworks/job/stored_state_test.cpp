@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/contract/release.hpp"
 #include "tests/unit/actors/frameworks/job/machine_fixture.hpp"
 
 #include <fstream>
@@ -137,6 +138,16 @@ TEST_F(JobStateTest, RefusesDamagedAndNewerRecords) {
                           "request/1", "scheduler", "other"})
     EXPECT_EQ(code_of(job_machine{1}.load(key, "\xff")), errc::store_corrupt);
   EXPECT_EQ(code_of(job_machine{1}.load("scheduler", "\x08\x02")),
+            errc::version_mismatch);
+}
+
+TEST_F(JobStateTest, StopsOnlyAtTheRequirementOfALaterRelease) {
+  auto load = [](const std::string& name) {
+    return job_machine{1}.load("requires/" + name, "1");
+  };
+  EXPECT_FALSE(load("pipelines"));
+  EXPECT_FALSE(load(std::to_string(this_release)));
+  EXPECT_EQ(code_of(load(std::to_string(this_release + 1))),
             errc::version_mismatch);
 }
 

@@ -11,6 +11,7 @@ namespace agora::service {
 class AutoscaleTest : public ServiceTest {
 protected:
   AutoscaleTest() {
+    agents_list_ports = false;
     meet_new_master();
     deploy("v1");
     run(40);
@@ -19,7 +20,6 @@ protected:
   void meet_new_master() {
     v1::scheduler::Event::Subscribed what;
     what.mutable_framework_id()->set_value("own");
-    what.set_reads_usage(true);
     what.set_takes_demands(takes_demands);
     machine->subscribed(what);
     for (const auto& entry : tasks)

@@ -287,14 +287,6 @@ TEST_F(AutoscaleTest, DISABLED_CostOf10000Instances) {
   EXPECT_LT(percent, 5);
 }
 
-TEST_F(AutoscaleTest, AnOlderMasterIsNotAsked) {
-  resubscribe();
-  readings = 0;
-  run(10);
-  EXPECT_EQ(readings, 0U);
-  EXPECT_THAT(explanation_of("/web"), HasSubstr("master is too old"));
-}
-
 } // namespace
 
 } // namespace agora::service

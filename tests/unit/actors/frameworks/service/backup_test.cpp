@@ -154,8 +154,6 @@ TEST_F(BackupJobsTest, ChangingTheKeyRestartsNothing) {
   install(",'keep':2");
   companion.wait(60'000);
   EXPECT_EQ(companion.tasks.at(launch().at(0)).volume_work().keep(), 2U);
-  EXPECT_TRUE(stored.contains("requires/backups"));
-  EXPECT_TRUE(companion.stored.contains("requires/backups"));
   put("/db", "'backup':{}");
   converge();
   exchange();

@@ -95,14 +95,12 @@ TEST_F(ClusterNetworkTest, OtherAppsHaveNoKeys) {
     for (const auto& joined : entry.second.container().network_infos())
       EXPECT_FALSE(joined.has_labels());
   EXPECT_THAT(stored_below(network::key_prefix), IsEmpty());
-  EXPECT_FALSE(stored.contains("requires/cluster-network"));
 }
 
 TEST_F(ClusterNetworkTest, TheRecordsLastAsLongAsTheApp) {
   deploy("'instances':0,'numbered':true,'health':'/"
          "','allow':['web'],'bandwidth':'50Mbit'");
   EXPECT_EQ(published(), "policy { allow: /shop/web }");
-  EXPECT_TRUE(stored.contains("requires/cluster-network"));
   put("/shop/db", "'instances':1");
   auto task = offer().at(0);
   EXPECT_EQ(
@@ -118,7 +116,6 @@ TEST_F(ClusterNetworkTest, TheRecordsLastAsLongAsTheApp) {
   EXPECT_EQ(published(), "policy { allow: /shop/web }");
   converge();
   EXPECT_THAT(stored_below(network::key_prefix), IsEmpty());
-  EXPECT_FALSE(stored.contains("requires/cluster-network"));
 }
 
 TEST_F(ClusterNetworkTest, AnEmptyPolicyRestartsNothingAndSurvivesUpdates) {

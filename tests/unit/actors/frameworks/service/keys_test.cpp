@@ -18,7 +18,6 @@ namespace {
 namespace pb = google::protobuf;
 using testing::Contains;
 using testing::ElementsAre;
-using testing::IsEmpty;
 using testing::StartsWith;
 
 json_value json_of(std::string text) {
@@ -55,10 +54,10 @@ protected:
       {"App", R"(name: "new_key" number: 999 label: LABEL_REPEATED
          type: TYPE_STRING options {
            [agora.key.extension]: 999 [agora.key.job]: 999
-           [agora.key.feature]: "new" [agora.key.job_feature]: "new-in-jobs"
+           [agora.key.since]: 25
            [agora.key.workers]: true [agora.key.omit_empty]: true })"},
       {"Artifact", R"(name: "new_flag" number: 999 label: LABEL_OPTIONAL
-         type: TYPE_BOOL options { [agora.key.feature]: "nested" })"}};
+         type: TYPE_BOOL options { [agora.key.since]: 25 })"}};
     if (pool.FindFileByName(from.name()) != nullptr)
       return;
     for (int i = 0; i < from.dependency_count(); ++i)
@@ -83,11 +82,8 @@ protected:
     return message;
   }
 
-  kit::feature_set used(const pb::Descriptor* type, const std::string& text) {
-    kit::feature_set features;
-    key_guards{*type, type == job ? key::job_feature : key::feature}.add_used(
-      *read(type, text), features);
-    return features;
+  bool uses_new_key(const pb::Descriptor* type, const std::string& text) {
+    return key_guards{*type}.uses_new_key(*read(type, text));
   }
 
   pb::DescriptorPool pool;
@@ -112,27 +108,12 @@ TEST_F(NewKeyTest, JoinsTheListsOfItsOptions) {
             names_of(keys_with<key::pod_refuses>()));
 }
 
-TEST_F(NewKeyTest, NeedsItsFeatureOnlyWhileInUse) {
-  EXPECT_THAT(used(app, "{'newKey':[],'fetch':[{'newFlag':false}]}"),
-              IsEmpty());
-  EXPECT_THAT(used(app, "{'newKey':['a']}"), ElementsAre("new"));
-  EXPECT_THAT(used(app, "{'fetch':[{},{'newFlag':true}]}"),
-              ElementsAre("nested"));
-  EXPECT_THAT(used(job, "{'task':{'newKey':['a']}}"),
-              ElementsAre("new-in-jobs"));
-}
-
-TEST_F(NewKeyTest, StopsOnlySchedulersThatLackIt) {
-  kit::commit_queue commits;
-  kit::requirements next{commits, key_guards{*app, key::feature}.declared()};
-  kit::requirements present{
-    commits, key_guards{*App::descriptor(), key::feature}.declared()};
-  next.note("/a", used(app, "{'newKey':['a']}"));
-  EXPECT_TRUE(commits.take().value().writes.contains("requires/new"));
-  for (const auto* stored : {"requires/new", "requires/nested"}) {
-    EXPECT_TRUE(next.load(stored));
-    EXPECT_FALSE(present.load(stored));
-  }
+TEST_F(NewKeyTest, NeedsItsReleaseOnlyWhileInUse) {
+  EXPECT_FALSE(uses_new_key(app, "{'newKey':[],'fetch':[{'newFlag':false}]}"));
+  EXPECT_TRUE(uses_new_key(app, "{'newKey':['a']}"));
+  EXPECT_TRUE(uses_new_key(app, "{'fetch':[{},{'newFlag':true}]}"));
+  EXPECT_FALSE(uses_new_key(job, "{'task':{'cmd':'x'}}"));
+  EXPECT_TRUE(uses_new_key(job, "{'task':{'newKey':['a']}}"));
 }
 
 TEST_F(NewKeyTest, IsPublished) {
@@ -160,15 +141,6 @@ TEST(DeclaredKeys, KeepTheOrderOfEarlierReleases) {
                "executor executorResources taskKillGracePeriodSeconds "));
 }
 
-TEST(DeclaredKeys, ThatJobsShareGuardBothSchedulers) {
-  for (const auto* field : keys_with<key::job>())
-    // Every job scheduler has executors.
-    EXPECT_TRUE(field->options().HasExtension(key::job_feature)
-                || !field->options().HasExtension(key::feature)
-                || field->name() == "executor")
-      << field->name();
-}
-
 class PublishedKeysTest : public ServiceTest {
 protected:
   /// The tool's error for a scheduler that lacks the paths with this beginning.
@@ -181,7 +153,7 @@ protected:
       });
       published.set(kind, std::move(paths));
     }
-    auto old = check_scheduler_keys(json_of(text), published, {});
+    auto old = check_scheduler_keys(json_of(text), published);
     return old ? text_of(old) : "";
   }
 };

@@ -150,7 +150,7 @@ TEST_F(NamedNetworksTest, MapsAndRoutesOnTheNetworkThatAPortNames) {
   auto one = listed("/web");
   EXPECT_EQ(one.task_address(), "10.2.0.2");
   EXPECT_THAT(one.task_ports(), ElementsAre(61'000, 80));
-  EXPECT_THAT(one.ports(), ElementsAre(0, 31'005)) << "for older balancers";
+  EXPECT_THAT(one.ports(), ElementsAre(0, 31'005));
 }
 
 // Marathon's issue 3907.

@@ -82,7 +82,6 @@ TEST_F(ServicePreemptionTest, AllContainersOfAPodArePreemptible) {
           "{'id':'/a','scheduling':{'preemptible':true,'priority':7},"
           "'containers':[{'name':'x',"
             + rest + ",{'name':'y'," + rest + "]}");
-  EXPECT_TRUE(stored.contains("requires/preemption"));
   handle(room_for(demand(), {3}));
   EXPECT_EQ(tasks.size(), 2U);
   for (const auto& [id, task] : tasks)

@@ -86,7 +86,6 @@ protected:
 TEST_F(PrimaryTest, TheNameFollowsTheOnlyClaim) {
   deploy();
   EXPECT_EQ(tasks[task(0)].check().http().path(), "/primary");
-  EXPECT_TRUE(stored.contains("requires/primary"));
   EXPECT_EQ(roles(), "rrr");
   EXPECT_THAT(findings(), HasSubstr("no instance passes"));
   answer_check(task(1), 200);
@@ -174,7 +173,6 @@ TEST_F(PrimaryTest, AnUpgradeTakesThePrimaryLastAndAlone) {
       EXPECT_EQ(count_by(command_of)["v1"], 1) << kind;
       request("DELETE", "/v2/apps/db?force=true");
       converge();
-      EXPECT_FALSE(stored.contains("requires/primary"));
     }
 }
 
@@ -194,7 +192,7 @@ TEST_F(PrimaryTest, TheNameLeadsToAllUntilAllHaveTheCheck) {
 TEST_F(PrimaryTest, RefusesWhatWouldNotFollowThePrimary) {
   const std::string app = "{'cmd':'x','port':80,'primary':{'port':80}";
   for (const auto* more :
-       {"", ",'network':'cluster','domains':['db.example']",
+       {",'network':'bridge'", ",'network':'cluster','domains':['db.example']",
         ",'network':'cluster','publish':['80']",
         ",'network':'cluster','labels':{'HAPROXY_0_PORT':'5432'}",
         ",'network':'cluster','daemon':true",

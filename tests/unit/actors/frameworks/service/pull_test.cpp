@@ -13,8 +13,6 @@ using testing::SizeIs;
 class SuccessorPullTest : public ResidentTest {
 protected:
   SuccessorPullTest() {
-    pulls_images = true;
-    resubscribe();
     start("'image':'db:1',");
   }
 
@@ -119,24 +117,20 @@ TEST_F(SuccessorPullTest, ANewSchedulerAsksAgain) {
   EXPECT_THAT(killed, SizeIs(1));
 }
 
-TEST_F(SuccessorPullTest, AnOlderAgentHoldsNoReleaseUp) {
+TEST_F(SuccessorPullTest, ASilentAgentHoldsAReleaseUpForTwoMinutes) {
+  auto pass_seconds = [this](int count) {
+    for (int i = 0; i < count; ++i)
+      pass(1000);
+  };
   release();
   machine->disconnected();
-  for (int i = 0; i < 10; ++i)
-    pass(1000);
+  pass_seconds(130);
   EXPECT_THAT(killed, IsEmpty());
   resubscribe();
   report_health(task(), true);
-  for (int i = 0; i < 10; ++i)
-    pass(1000);
-  EXPECT_THAT(killed, SizeIs(1));
-}
-
-TEST_F(SuccessorPullTest, AnOlderMasterIsNotAsked) {
-  pulls_images = false;
-  resubscribe();
-  report_health(task(), true);
-  EXPECT_FALSE(release().has_task_id());
+  pass_seconds(110);
+  EXPECT_THAT(killed, IsEmpty());
+  pass_seconds(20);
   EXPECT_THAT(killed, SizeIs(1));
 }
 

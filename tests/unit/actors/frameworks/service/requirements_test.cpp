@@ -1,121 +1,117 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/contract/release.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 
+#include "agora/job/definitions.pb.h"
 #include "agora/service/key_options.pb.h"
 
-namespace agora::service {
+namespace agora::service::requirements_test {
 namespace {
+
+namespace pb = google::protobuf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Pair;
+
+std::string key_of(uint32_t release) {
+  return "requires/" + std::to_string(release);
+}
 
 class RequirementsTest : public ServiceTest {
 protected:
-  /// The features for which a release without claims refuses the state.
-  std::string refused() const {
-    std::string names;
-    for (const auto& [key, value] : stored) {
-      if (!key.starts_with("deployment/")
-          || DeploymentRecord{}.ParseFromString(value))
-        continue;
-      names += key.substr(key.find(" for ") + 5);
-      // A release with claims, and without requirements, must load it.
-      EXPECT_TRUE(key.starts_with(claim_store::prefix));
-      EXPECT_TRUE(ClaimRecord{}.ParseFromString(value));
-    }
-    return names;
+  /// What `requirements` has written or erased since the last call.
+  auto writes() {
+    requirements.erase_unused();
+    return commits.take().value_or(kit::commit{}).writes;
   }
 
-  void expect_required(const std::string& feature, const std::string& path,
-                       const std::string& fields) {
-    auto got = request("POST", path, "{'id':'/new'," + fields + "}");
-    ASSERT_EQ(got.status, 201) << got.raw.body;
-    EXPECT_EQ(refused(), feature);
-    fail_over();
-    EXPECT_EQ(refused(), feature);
-    request("DELETE", path + "/new?force=true");
-    EXPECT_EQ(refused(), "");
-  }
-
-  const std::string with_executor = "'cmd':'x','executor':'/bin/e'";
+  kit::commit_queue commits;
+  kit::requirements requirements{commits};
+  const std::string own_key = key_of(this_release);
 };
 
-TEST_F(RequirementsTest, OlderSchedulersAreRefusedOnlyWhileAFeatureIsInUse) {
-  const std::string volume = "'cmd':'x','container':{'volumes':[{'"
-                             "containerPath':'d','persistent':{'size':1";
-  const std::string image = "'container':{'docker':{'image':'i',";
-  const std::string container
-    = "'containers':[{'name':'c','exec':{'command':{'shell':'x'}}";
-  const std::string pod_volume
-    = "'volumes':[{'name':'v','persistent':{'size':1";
-  const std::string mount
-    = container + ",'volumeMounts':[{'name':'v','mountPath':'d'";
-  expect_required("", "/v2/apps", volume + "}}]}");
-  expect_required(
-    "", "/v2/apps",
-    image + "'network':'BRIDGE','parameters':[{'key':'user','value':'1'}]}}");
-  expect_required("named networks", "/v2/apps",
-                  "'cmd':'x','networks':[{'name':'dev'}]");
-  expect_required("executors", "/v2/apps", with_executor);
-  expect_required("mount and path disks", "/v2/apps",
-                  volume + ",'type':'path'}}]}");
-  expect_required("Docker parameters", "/v2/apps",
-                  image + "'parameters':[{'key':'cpus','value':'2'}]}}");
-  expect_required(
-    "pullConfig", "/v2/apps",
-    image + "'pullConfig':{'secret':'s'}}},'secrets':{'s':{'source':'s'}}");
-  expect_required("named networks", "/v2/pods",
-                  container + "}],'networks':[{'name':'dev'}]");
-  expect_required("legacySharedCgroups", "/v2/pods",
-                  container + "}],'legacySharedCgroups':true");
-  expect_required("mount and path disks", "/v2/pods",
-                  mount + "}]}]," + pod_volume + ",'type':'mount'}}]");
-  expect_required("read-only volumes", "/v2/pods",
-                  mount + ",'readOnly':true}]}]," + pod_volume + "}}]");
+TEST_F(RequirementsTest, TheKeyLastsUntilItsLastUserHasChanged) {
+  requirements.note("/a", false);
+  EXPECT_THAT(writes(), IsEmpty());
+  requirements.note("/a", true);
+  EXPECT_THAT(writes(), ElementsAre(Pair(own_key, testing::Ne(std::nullopt))));
+  requirements.note("/b", true);
+  requirements.note("/a", false);
+  EXPECT_THAT(writes(), IsEmpty());
+  requirements.note("/b", false);
+  EXPECT_THAT(writes(), ElementsAre(Pair(own_key, testing::Eq(std::nullopt))));
 }
 
-TEST_F(RequirementsTest, LastsUntilTheLastUserHasBeenReplaced) {
-  for (const auto* id : {"/a", "/b"})
-    put(id, with_executor);
-  converge();
-  for (const auto* id : {"/a", "/b"}) {
-    put(id, "'executor':''");
-    EXPECT_EQ(refused(), "executors");
-    converge();
-  }
-  EXPECT_EQ(refused(), "");
+TEST_F(RequirementsTest, ALoadedKeyStaysWhileALoadedRecordNeedsIt) {
+  requirements.note_loaded("/a", true);
+  ASSERT_FALSE(requirements.load(own_key));
+  EXPECT_THAT(writes(), IsEmpty());
+  requirements.note("/a", false);
+  EXPECT_THAT(writes(), ElementsAre(Pair(own_key, testing::Eq(std::nullopt))));
 }
 
-TEST_F(RequirementsTest, IsAddedToTheStateOfAnEarlierRelease) {
-  put("/a", with_executor);
-  ASSERT_EQ(
-    stored.erase("deployment/claim/upgrade this scheduler for executors"), 1U);
+TEST_F(RequirementsTest, ASchedulerErasesTheKeyIfNothingNeedsIt) {
+  put("/a", "'cmd':'x'");
+  EXPECT_FALSE(stored.contains(own_key));
+  stored[own_key] = "1";
   fail_over();
-  EXPECT_EQ(refused(), "executors");
+  EXPECT_FALSE(stored.contains(own_key));
 }
 
-TEST_F(RequirementsTest, RefusesAFeatureOfALaterRelease) {
-  EXPECT_EQ(code_of(machine->load("requires/future", "")),
-            errc::version_mismatch);
+TEST_F(RequirementsTest, AcceptsTheKeysOfEarlierReleases) {
+  for (const std::string& key :
+       {key_of(previous_release), std::string{"requires/canary"},
+        std::string{"deployment/claim/upgrade this scheduler for executors"}})
+    EXPECT_FALSE(machine->load(key, "\x32\x01\xff")) << key;
 }
 
-/// The fields without a feature, and all enumerators.
-int count_unguarded_keys(const google::protobuf::Descriptor& type) {
-  int count = 0;
+TEST_F(RequirementsTest, StopsAtALaterReleaseAndNamesBoth) {
+  auto refused = machine->load(key_of(this_release + 1), "1");
+  EXPECT_EQ(code_of(refused), errc::version_mismatch);
+  EXPECT_THAT(text_of(refused), HasSubstr(release_name(this_release + 1)));
+  EXPECT_THAT(text_of(refused), HasSubstr(release_name(this_release)));
+}
+
+/// The fields within `type`, at any depth, once for each path to them.
+std::vector<const pb::FieldDescriptor*> fields_in(const pb::Descriptor& type) {
+  std::vector<const pb::FieldDescriptor*> fields;
   for (int i = 0; i < type.field_count(); ++i) {
-    if (!type.field(i)->options().HasExtension(key::feature))
-      ++count;
+    fields.push_back(type.field(i));
     if (const auto* inner = type.field(i)->message_type())
-      count += count_unguarded_keys(*inner);
-    else if (const auto* choices = type.field(i)->enum_type())
-      count += choices->value_count();
+      std::ranges::copy(fields_in(*inner), std::back_inserter(fields));
   }
+  return fields;
+}
+
+TEST(KeyGuards, ExpireWithTheirRelease) {
+  for (const auto* type : {Spec::descriptor(), jobs::Job::descriptor()})
+    for (const auto* field : fields_in(*type))
+      EXPECT_TRUE(!field->options().HasExtension(key::since)
+                  || field->options().GetExtension(key::since) == this_release)
+        << field->full_name()
+        << ": (key.since) must be this release; delete that of an earlier one";
+}
+
+/// The fields without key::since, and their enumerators.
+int count_unguarded_keys(const pb::Descriptor& type) {
+  int count = 0;
+  for (const auto* field : fields_in(type))
+    if (const auto* choices = field->enum_type();
+        !field->options().HasExtension(key::since))
+      count += 1 + (choices != nullptr ? choices->value_count() : 0);
   return count;
 }
 
-TEST_F(RequirementsTest, EveryKeyOfADefinitionHasBeenConsidered) {
-  EXPECT_EQ(count_unguarded_keys(*Spec::descriptor()), 541)
-    << "Older schedulers ignore a new key. Give its field a (key.feature). "
-       "If used_features.cpp or an outer key guards it, correct this number.";
+TEST(KeyGuards, HaveBeenConsideredForEveryKey) {
+  const auto* advice
+    = "The previous release ignores a new key. Give its field a (key.since). "
+      "If an outer key or code guards it, or an option has expired, correct "
+      "this number.";
+  EXPECT_EQ(count_unguarded_keys(*Spec::descriptor()), 570) << advice;
+  EXPECT_EQ(count_unguarded_keys(*jobs::Job::descriptor()), 396) << advice;
 }
 
 } // namespace
-} // namespace agora::service
+} // namespace agora::service::requirements_test

@@ -304,15 +304,15 @@ TEST_F(ResidentTest, AnAppWithABackupNeverStartsEmptyUntilItIsWiped) {
   EXPECT_FALSE(needs_data());
 }
 
-TEST_F(ResidentTest, AGrowthWaitsForANewMasterAndKeepsOldSchedulersOut) {
+TEST_F(ResidentTest, AGrowthIsAskedForAgainAfterAFailover) {
   start();
   put("/db", "'volumes':{'data':20}");
+  all_calls.clear();
   fail_over();
+  EXPECT_TRUE(
+    std::ranges::any_of(all_calls, &v1::scheduler::Call::has_grow_volume));
   EXPECT_THAT(killed, IsEmpty());
-  EXPECT_THAT(explanation_of("/db"), HasSubstr("masters must be upgraded"));
-  EXPECT_TRUE(stored.contains("requires/volume-changes"));
-  put("/db", "'volumes':{'data':10}");
-  EXPECT_FALSE(stored.contains("requires/volume-changes"));
+  EXPECT_THAT(explanation_of("/db"), HasSubstr("has yet to grow to 20 MiB"));
 }
 
 TEST_F(ResidentTest, AnAddedVolumeIsCreatedOnlyOnce) {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "actors/frameworks/service/api/service_api.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
@@ -168,7 +169,6 @@ protected:
     v1::scheduler::Event::Subscribed what;
     what.mutable_framework_id()->set_value("own");
     what.set_generation(generation);
-    what.set_pulls_images(pulls_images);
     machine->subscribed(what);
   }
 
@@ -238,8 +238,8 @@ protected:
   bool suppressed = false;
   /// Whether they confirm that the instances on trial run.
   bool agents_answer = true;
-  /// Whether the master knows PULL_IMAGE, from the next subscription on.
-  bool pulls_images = false;
+  /// Whether they say that each instance listens on all its ports.
+  bool agents_list_ports = true;
   /// Of the next scheduler.
   service_scope scope;
   std::chrono::milliseconds drain_timeout = default_drain_timeout;
@@ -338,6 +338,25 @@ private:
     machine->settle();
   }
 
+  void list_ports(const v1::ReadUsage& asked) {
+    v1::scheduler::Event event;
+    for (const auto& id : asked.task_ids()) {
+      auto name = parse_task_id(id.value());
+      const auto* service = machine->view().context.table.find(name.service);
+      if (service == nullptr || !service->instances.contains(name.instance))
+        continue;
+      const auto& record = service->instances.at(name.instance).record;
+      const auto& app = service->find_config(record.config())->app();
+      auto& usage = *event.mutable_usage()->add_tasks();
+      *usage.mutable_task_id() = id;
+      auto& listeners = *usage.mutable_listeners();
+      for (int i = 0; i < record.ports_size(); ++i)
+        listeners.add_ports(inner_port(app, record.ports(), i));
+    }
+    machine->handle(event);
+    machine->settle();
+  }
+
   void take_call(const v1::scheduler::Call& call) {
     all_calls.push_back(call);
     if (call.has_set_child() || call.has_remove_child())
@@ -346,6 +365,8 @@ private:
       file_calls.push_back(call.write_files());
     else if (call.has_write_files() && agents_answer)
       answer_probe(call.write_files());
+    if (call.read_usage().with_listeners() && agents_list_ports)
+      list_ports(call.read_usage());
     reconciliations += call.reconcile().tasks().empty() ? 0 : 1;
     if (call.has_kill())
       killed.insert(call.kill().task_id().value());

@@ -78,7 +78,6 @@ TEST_F(AppSleepTest, SleepsAsFineThroughAFailoverUntilARequest) {
   fail_over();
   run(5);
   EXPECT_TRUE(tasks.empty());
-  EXPECT_TRUE(stored.contains("requires/sleep"));
   EXPECT_EQ(app_health()["state"].text(), "fine");
   is_used = true;
   run(1);
@@ -100,7 +99,7 @@ TEST_F(AppSleepTest, SilentBalancerKeepsItAwake) {
   expect_awake_because("edge is lost");
 }
 
-TEST_F(AppSleepTest, OlderBalancerWakesIt) {
+TEST_F(AppSleepTest, BalancerThatCannotHoldWakesIt) {
   run(40);
   holds = false;
   expect_awake_because("cannot hold requests");

@@ -64,6 +64,7 @@ protected:
     if (error.empty() && call.has_set_child()) {
       auto& child = children[name];
       child.mutable_framework_id()->set_value("id-" + name);
+      child.set_role(wanted.role());
       auto& lineage = *child.mutable_lineage();
       lineage.mutable_parent_id()->set_value("own");
       lineage.set_path(name);
@@ -118,6 +119,7 @@ TEST_F(TenantsTest, RecoveredTenantWithoutADefinitionGetsAScheduler) {
   offered_role = "shop/_scheduler";
   tell(R"(frameworks {frameworks {
     framework_id {value: 'lost'} state: DISCONNECTED has_own_catalog: true
+    role: 'shop'
     lineage {parent_id {value: 'own'} path: 'shop' recovery_data: ''
       scheduler_role: 'shop/_scheduler'
       declaration {name: 'shop' role: 'shop'

@@ -9,16 +9,9 @@ namespace {
 class VerdictTest : public ServiceTest {
 protected:
   VerdictTest() {
-    subscribe_with_usage();
+    agents_list_ports = false;
     release("v1", 8080);
     run_for(5'000);
-  }
-
-  void subscribe_with_usage() {
-    v1::scheduler::Event::Subscribed what;
-    what.mutable_framework_id()->set_value("own");
-    what.set_reads_usage(true);
-    machine->subscribed(what);
   }
 
   /// @param more Further keys, each after a comma.
@@ -42,7 +35,7 @@ protected:
       auto& task = *event.mutable_usage()->add_tasks();
       *task.mutable_task_id() = id;
       auto command = command_of(tasks.at(id.value()));
-      if (command == on_older_agent)
+      if (command == unlisted_command)
         continue;
       task.mutable_listeners()->add_loopback_ports(loopback_port);
       if (auto known = ports.find(command); known != ports.end())
@@ -130,7 +123,7 @@ protected:
   std::map<std::string, uint32_t> ports{{"v1", 8080}};
   uint32_t loopback_port = 1;
   /// The command whose agent lists no ports.
-  std::string on_older_agent;
+  std::string unlisted_command;
   /// By name: the commands whose instances it reaches.
   std::map<std::string, std::set<std::string>> balancers;
   /// What agents report, if anything.
@@ -157,7 +150,6 @@ TEST_F(VerdictTest, WrongPortFailsAndKeepsTheOldVersionThroughAFailover) {
   release("v2", 80);
   run_for(2'000);
   fail_over();
-  subscribe_with_usage();
   for (const auto& entry : std::map{tasks})
     update(entry.first, v1::TASK_RUNNING);
   run_for(5'000);
@@ -184,7 +176,7 @@ TEST_F(VerdictTest, RequestsBeforeASlowStarterListensAreNotItsErrors) {
 }
 
 TEST_F(VerdictTest, PortOfWhichNothingIsKnownHoldsNoUpgrade) {
-  on_older_agent = "mute1";
+  unlisted_command = "mute1";
   release("mute1", 8080);
   run_for(5'000);
   release("mute2", 8080);
@@ -241,8 +233,8 @@ TEST_F(VerdictTest, PortThatNeverAnsweredHoldsNoUpgrade) {
   EXPECT_EQ(health_now()["state"].text(), "failing");
 }
 
-TEST_F(VerdictTest, OlderAgentGetsTheBenefitOfTheDoubt) {
-  on_older_agent = "v2";
+TEST_F(VerdictTest, InstanceWithoutAListGetsTheBenefitOfTheDoubt) {
+  unlisted_command = "v2";
   release("v2", 8080);
   run_for(5'000);
   EXPECT_EQ(state(), "SUCCEEDED");

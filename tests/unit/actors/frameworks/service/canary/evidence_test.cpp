@@ -142,11 +142,9 @@ TEST_F(CanaryEvidenceTest, LatencyIsJudgedOnlyWithItsKey) {
   release(timed);
   serve(10, taking(300, 50), taking(20, 950));
   EXPECT_EQ(progress(), "starting at 5");
-  EXPECT_FALSE(stored.contains("requires/canary-criteria"));
   request("POST", "/agora/rollback/web");
   converge();
   release_with("'maxExtraLatencyMs':100");
-  EXPECT_TRUE(stored.contains("requires/canary-criteria"));
   serve(9, taking(300, 50), taking(20, 950));
   EXPECT_EQ(get("/agora/canary/web")["canary"]["latencyMs"].number(), 300);
   serve(1, taking(300, 50), taking(20, 950));

@@ -131,7 +131,6 @@ TEST_F(CanaryTest, AThirdVersionStartsAnewBesideTheStableOne) {
   EXPECT_EQ(progress(), "paused at 5");
   request("DELETE", "/v2/apps/web?force=true");
   EXPECT_EQ(settled(), "");
-  EXPECT_FALSE(stored.contains("requires/canary"));
 }
 
 TEST_F(CanaryTest, OnlyAVersionThatHasServedReturnsWithoutSteps) {

@@ -204,16 +204,12 @@ TEST_F(CanaryTest, MarathonsClientsSeeAnOrdinaryDeployment) {
   EXPECT_EQ(settled(), "4 v1");
 }
 
-TEST_F(CanaryTest, TheKeysChangeInPlaceAndFenceOlderSchedulers) {
+TEST_F(CanaryTest, TheKeysChangeInPlace) {
   auto before = tasks_of("v1");
   put("/web", "'canary':{},'autoscale':{'max':9,'cpuPercent':50}");
   converge();
-  EXPECT_FALSE(stored.contains("requires/canary"));
-  EXPECT_TRUE(stored.contains("requires/autoscale"));
   put("/web", "'canary':{'steps':[{'percent':7}]},'autoscale':false");
   converge();
-  EXPECT_TRUE(stored.contains("requires/canary"));
-  EXPECT_FALSE(stored.contains("requires/autoscale"));
   EXPECT_EQ(tasks_of("v1"), before);
 }
 
