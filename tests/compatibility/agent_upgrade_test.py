@@ -1,30 +1,36 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""A new agent takes over the tasks of an old one that was killed.
+"""A cluster from before 0.24 upgrades by stopping all nodes.
 
-The master, the shims and the custom executor stay old. They are those of the
-build directory OLD_BUILD. Run by `tools/test-long agent-upgrade`.
+One of its three masters stays dead. The shims, the custom executor and the
+tenant's scheduler outlive the stop. The old programs are those of the build
+directory OLD_BUILD. Run by `tools/test-long agent-upgrade`.
 """
 import fcntl
 import os
 import pathlib
 import signal
-import unittest.mock
+import subprocess
 
 from client import ApiTest, scalars, task
 from cluster import eventually
+from installation import RELEASE, Installation
 
 OLD = pathlib.Path(os.environ["OLD_BUILD"]).resolve()
+REFUSAL = f"a node of release 0.{RELEASE} refuses a build from before 0.24"
 
 
 class AgentUpgradeTest(ApiTest):
+    shape = {"masters": 3}
+
     def setUp(self):
         # Heartbeats would keep a stream waiting for a missing update for ever.
         signal.signal(signal.SIGALRM, lambda *_: self.fail("timed out"))
         signal.alarm(120)
         self.addCleanup(signal.alarm, 0)
-        with unittest.mock.patch("cluster.BIN", OLD / "bin"):
-            super().setUp()
+        self.programs = Installation(self)
+        self.programs.install(OLD / "bin")
+        super().setUp()
         self.framework = self.scheduler(checkpoint=True)
 
     def file(self, name, kind):
@@ -76,11 +82,19 @@ class AgentUpgradeTest(ApiTest):
     def starts(self, name):
         return len(eventually(self.file(name, "starts").read_text).split())
 
-    def kill_old_agent(self):
-        self.cluster.kill("agent1")
-        eventually(lambda: self.cluster.metric("master/slaves_active") == 0)
-        # A new subscription has no rescinded offers in its stream.
+    def upgrade_masters(self):
+        for name in self.cluster.masters:
+            self.cluster.kill(name)
+        self.programs.install()
+        for name in "master1", "master2":
+            self.cluster.start(name)
         self.framework = self.scheduler(checkpoint=True, id=self.framework.id)
+        self.assertTrue([*self.cluster.directory.glob(
+            f"master?/backups/*-before-version-{RELEASE - 1}.backup")])
+
+    def stop_all_and_upgrade_masters(self):
+        self.cluster.kill("agent1")
+        self.upgrade_masters()
 
     def await_health(self, name, healthy):
         eventually(lambda: self.framework.status(name, "TASK_RUNNING").get(
@@ -109,7 +123,7 @@ class AgentUpgradeTest(ApiTest):
     def test_command_tasks(self):
         for name in ("killed", "fails", "unseen"):
             self.launch(name)
-        self.kill_old_agent()
+        self.stop_all_and_upgrade_masters()
         self.file("unseen", "exit").write_text("0")
         self.await_exit("unseen")
         self.cluster.start("agent1")
@@ -126,7 +140,7 @@ class AgentUpgradeTest(ApiTest):
     def test_task_groups(self):
         self.launch_group("a1", "a2")
         self.launch_group("b1", "b2")
-        self.kill_old_agent()
+        self.stop_all_and_upgrade_masters()
         self.cluster.start("agent1")
 
         self.assert_checks_run("a1", "a2")
@@ -142,7 +156,7 @@ class AgentUpgradeTest(ApiTest):
         names = ("killed", "finishes", "crashes")
         for name in names:
             self.launch_custom(name, executor=name)
-        self.kill_old_agent()
+        self.stop_all_and_upgrade_masters()
         self.cluster.start("agent1")
 
         self.assert_checks_run(*names)
@@ -157,3 +171,45 @@ class AgentUpgradeTest(ApiTest):
         failure = self.framework.expect("FAILURE")
         self.assertEqual(failure["executor_id"]["value"], "crashes")
         self.assertEqual(os.waitstatus_to_exitcode(failure["status"]), 5)
+
+    def test_an_agent_that_was_not_stopped_is_refused_and_keeps_its_task(self):
+        self.launch("kept")
+        self.upgrade_masters()
+        eventually(lambda: REFUSAL in self.cluster.log("agent1"))
+        self.assertEqual(self.cluster.metric("master/slaves_active"), 0)
+        self.cluster.kill("agent1")
+        self.cluster.start("agent1")
+        self.assert_checks_run("kept")
+        self.file("kept", "exit").write_text("0")
+        self.assert_ends("kept", "TASK_FINISHED", "status 0")
+
+    def old_schedulers(self):
+        """A replaced program's link in /proc ends with ` (deleted)`."""
+        found = subprocess.run(
+            ["find", "/proc", "-maxdepth", "2", "-name", "exe", "-lname",
+             f"{self.programs.folder}/agorad (deleted)"], capture_output=True)
+        return found.stdout.split()
+
+    def test_a_tenant_follows_and_keeps_its_app(self):
+        self.framework.close()
+        self.cluster.start_services("--root")
+        self.cluster.agora("tenant", "create", "team", "--limit", "cpus:1")
+        definition = self.file("app", "yaml")
+        definition.write_text("{id: /app, cpus: 0.1, mem: 32, ports: [], "
+                              f"cmd: '{self.command('app')}'}}")
+        tenant = "--tenant", "team", "app"
+        eventually(lambda: self.cluster.agora(*tenant, "list", check=False))
+        self.cluster.agora(*tenant, "deploy", definition, "--wait")
+        self.cluster.kill("services")
+        self.stop_all_and_upgrade_masters()
+        self.framework.close()
+        self.assertTrue(self.old_schedulers())
+        self.cluster.start("agent1")
+        self.cluster.start("services")
+
+        eventually(lambda: not self.old_schedulers())
+        eventually(lambda: "/app" in self.cluster.agora(*tenant, "list",
+                                                        check=False))
+        self.assertEqual(self.starts("app"), 1)
+        self.cluster.agora(*tenant, "scale", "/app", "0", "--wait")
+        self.await_exit("app")

@@ -63,13 +63,13 @@ class Test:
 
 def read_differences():
     text = (HERE / "released_differences.toml").read_text()
-    differences = tomllib.loads(text)["difference"]
-    manual = " ".join((TOP / "docs/upgrading.md").read_text().split())
+    differences = tomllib.loads(text).get("difference", [])
+    changelog = " ".join((TOP / "CHANGELOG.md").read_text().split())
     for one in differences:
         if one["class"] not in CLASSES or not one["reason"]:
             sys.exit(f"a difference needs a class and a reason: {one}")
-        if one["class"] == "corrected" and one["upgrading"] not in manual:
-            sys.exit(f"docs/upgrading.md does not say: {one['upgrading']}")
+        if one["class"] == "corrected" and one["changelog"] not in changelog:
+            sys.exit(f"CHANGELOG.md does not say: {one['changelog']}")
     return differences
 
 

@@ -10,6 +10,9 @@ from host import until
 from outages import leader_last, leading_machine, restart
 from verdict import FAILED, KILLED, SHORT, SLOW
 
+# The commit of the previous release, 0.24.
+PREVIOUS = "d59bd676"
+
 
 def add_server(cluster, host, *flags):
     cluster.clients.mark_fault(f"the join of {host.address}")
@@ -68,24 +71,24 @@ def left_to_upgrade(cluster):
     return [one for one in report["findings"] if one["check"] == "versions"]
 
 
-def install_release(cluster, name):
+def install_previous_release(cluster):
     """On idle machines. They lose the programs that this release lacks."""
-    cluster.programs = cluster.programs.with_name(name)
+    cluster.programs = cluster.programs.with_name(PREVIOUS)
     for host in cluster.hosts:
         host.shell("rm /srv/bin/*")
         host.install(cluster.programs)
 
 
 def start_previous_release(cluster):
-    install_release(cluster, "c9e0b78")
+    install_previous_release(cluster)
     manual_setup.start(cluster)
 
 
-def upgrade_machines(cluster):
-    """One at a time, the leader's first."""
+def upgrade_machines(cluster, order=reversed):
+    """One at a time, by default the leader's first."""
     old = cluster.programs
     cluster.programs = old.with_name("current")
-    for index, host in enumerate(reversed(leader_last(cluster))):
+    for index, host in enumerate(order(leader_last(cluster))):
         assert index == 0 or left_to_upgrade(cluster), "the doctor is blind"
         host.install(cluster.programs)
         restart(host, host.units)
@@ -107,3 +110,10 @@ def upgrade(cluster):
             "token", "create", "--join", level).strip()
     cluster.join(cluster.add_host(), "worker")
     add_server(cluster, cluster.add_host())
+
+
+def upgrade_leader_last(cluster):
+    """The old leader serves upgraded machines, amid short tasks."""
+    leading_machine(cluster)
+    with short_jobs(cluster):
+        upgrade_machines(cluster, order=list)

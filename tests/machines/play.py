@@ -24,7 +24,8 @@ from daily_case import daily_work
 from first_day import first_day, start_with_stopwatch
 from first_week_case import first_week, start_with_name
 from https_case import https, start_with_acme
-from lifecycle_cases import replace_servers, start_previous_release, upgrade
+from lifecycle_cases import (PREVIOUS, replace_servers, start_previous_release,
+                             upgrade, upgrade_leader_last)
 from network_case import cluster_network
 from pipeline_cases import backfill, python
 from postgres_case import (postgres, postgres_async, postgres_changes,
@@ -48,15 +49,15 @@ SKIPPED = 77
 LONGEST = {"https", "mix", "whole-story"}
 WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story",
               "whole-story"}
-# The commits from which these cases upgrade. tools/test-long builds them.
-PREVIOUS = {"upgrade": "c9e0b78", "upgrade-story": "c9e0b78",
-            "whole-story": "455746dd"}
+# These cases upgrade from the previous release, which tools/test-long builds.
+UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story"}
 # These cases build their clusters in their own ways.
 STARTS = {upgrade: start_previous_release, https: start_with_acme,
           first_day: start_with_stopwatch, story: start_with_domains,
           upgrade_story: start_previous_release, first_week: start_with_name,
           postgres: start_idle, postgres_changes: start_idle,
           postgres_async: start_idle, postgres_restored: start_idle,
+          upgrade_leader_last: start_previous_release,
           whole_story: start_with_init}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
                 backfill, python, rebalance, releases, ship, sleep, *STARTS):
@@ -106,9 +107,9 @@ def parse_options():
         print(*options.cases, sep="\n")
         parser.exit()
     options.releases = {"current": options.bin}
-    for commit in filter(None, map(PREVIOUS.get, options.cases)):
-        options.releases[commit] = (options.previous_bin or BUILD
-                                    / f"release-{commit}/build/release/bin")
+    if UPGRADES.intersection(options.cases):
+        options.releases[PREVIOUS] = (options.previous_bin or BUILD
+                                      / f"release-{PREVIOUS}/build/release/bin")
     for directory in options.releases.values():
         if not options.inside and not (directory / "agorad").exists():
             parser.error(f"{directory} has no agorad")

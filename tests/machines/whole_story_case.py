@@ -21,7 +21,8 @@ from compose_case import ALTER, CREATE, PROJECT, UP
 from customers import Customers, count_lost
 from host import REGISTRY, until
 from https_case import use_https
-from lifecycle_cases import add_server, install_release, upgrade_machines
+from lifecycle_cases import (add_server, install_previous_release,
+                             upgrade_machines)
 from outages import RETRIED_AFTER, UNROUTED_WITHIN, leading_machine, lose
 from postgres_site import (Database, add_repository, mount_repository,
                            publish_base)
@@ -144,11 +145,9 @@ class Shop:
 
 
 def start_with_init(cluster):
-    install_release(cluster, "455746dd")
+    install_previous_release(cluster)
     internet.start_ca(cluster, CERTIFICATE_SECONDS)
     cluster.start(*internet.ACME_FLAGS, worker_flags=[WORKER_FLAG])
-    # That release's manual asks for this, as its agents leave firewalld alone.
-    cluster.masters[1].firewall.forward("10.216.0.0/13")
 
 
 def open_shop(cluster):
@@ -186,10 +185,6 @@ def upgrade(cluster, shop):
     assert len(before) == 14, before
     cluster.clients.mark_fault("the upgrade")
     upgrade_machines(cluster)
-    for server in cluster.masters:
-        server.stop("discovery")
-        server.start("discovery", ipv6="true", **{"strict-forwarding": "true"})
-        cluster.settle()
     shop.agora("name", "set", NAME)
     shop.log_in(
         shop.agora("token", "create", "--invite", "--level=admin").strip())
