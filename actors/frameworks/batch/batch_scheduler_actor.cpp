@@ -115,7 +115,7 @@ std::optional<job_table::time_point> retry_clock(batch_self self) {
 
 void state_demands(batch_self self) {
   auto& state = self->state;
-  if (!state.table || !state.demands.is_enabled())
+  if (!state.table)
     return;
   auto counts
     = count_requests(*state.table, state.options.parallelism, planner_lookahead,
@@ -188,7 +188,7 @@ void on_offers(batch_self self, const Event::Offers& event) {
   if (auto question = state.agents.take_question(self->clock().now()))
     send(self, std::move(*question));
   // Its role's guarantee is not lent while it wants offers without a demand.
-  auto is_saturated = state.demands.is_enabled() && free_slots(*state.table, state.options.parallelism) == 0;
+  auto is_saturated = free_slots(*state.table, state.options.parallelism) == 0;
   if ((state.table->waiting().empty() || is_saturated) && !std::exchange(state.suppressed, true))
     send(self, calls::suppress());
 }

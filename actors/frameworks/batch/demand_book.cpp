@@ -10,9 +10,6 @@ namespace agora {
 
 std::vector<std::string>
 demand_book::observe(const v1::scheduler::Event& event) {
-  if (event.subscribed().takes_demands()
-      || event.type() == v1::scheduler::Event::DEMANDS)
-    is_enabled_ = true;
   std::vector<std::string> problems;
   for (const auto& news : event.demands().statuses()) {
     auto found = stated_.find(news.name());
@@ -33,8 +30,6 @@ demand_book::observe(const v1::scheduler::Event& event) {
 
 std::optional<v1::scheduler::Call>
 demand_book::replace(std::vector<v1::Demand> wanted) {
-  if (!is_enabled_)
-    return std::nullopt;
   auto before = std::exchange(stated_, {});
   std::vector<v1::Demand> changes;
   for (auto& demand : wanted) {

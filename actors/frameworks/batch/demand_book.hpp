@@ -22,11 +22,6 @@ public:
   /// @returns a line for each demand that has become impossible or was refused.
   std::vector<std::string> observe(const v1::scheduler::Event& event);
 
-  /// False until the cluster has said that it takes demands.
-  bool is_enabled() const {
-    return is_enabled_;
-  }
-
   /// The call that makes `wanted` the only demands, unless they are already.
   std::optional<v1::scheduler::Call> replace(std::vector<v1::Demand> wanted);
 
@@ -52,7 +47,6 @@ private:
     bool is_narrowed = false;
   };
 
-  bool is_enabled_ = false;
   bool has_launched_ = false;
   bool has_no_other_agent_ = false;
   std::map<std::string, entry> stated_;

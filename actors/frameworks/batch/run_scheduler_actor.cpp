@@ -85,7 +85,7 @@ void launch(run_self self, const std::vector<placed_rank>& ranks) {
 
 void on_offers(run_self self, const Event::Offers& event) {
   auto& state = self->state;
-  auto takes_any = !state.demands.is_enabled() || !needs_demand(state.options);
+  auto takes_any = !needs_demand(state.options);
   std::vector<const v1::Offer*> usable;
   for (const auto& offer : event.offers())
     if (!state.launched && state.agents.admits(offer) && (takes_any || offer.has_demand()))
@@ -318,11 +318,8 @@ void on_impatience(run_self self) {
   auto& state = self->state;
   if (state.launched || state.framework.value().empty())
     return;
-  if (state.options.gang > 0 && !state.demands.is_enabled())
-    say(self, "a gang waits until every master is upgraded");
-  else
-    say(self, "no offer fits so far; `agora explain framework "
-                + state.framework.value() + "` says why" + state.agents.note());
+  say(self, "no offer fits so far; `agora explain framework "
+              + state.framework.value() + "` says why" + state.agents.note());
 }
 
 void on_interrupt(run_self self) {

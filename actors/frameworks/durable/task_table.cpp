@@ -93,7 +93,7 @@ void task_table::resume(const v1::scheduler::Event::Subscribed& what,
   generation_ = std::max(generation_, what.generation());
   queue_.home_region
     = what.master_info().domain().fault_domain().region().name();
-  queue_.subscribed(what);
+  queue_.subscribed();
   task_tracker::resume();
 }
 

@@ -105,7 +105,7 @@ void job_machine::set_time(timestamp now) {
 void job_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   auto& context = parts_->context;
   context.is_connected = true;
-  parts_->queue.subscribed(what);
+  parts_->queue.subscribed();
   context.framework_id = what.framework_id().value();
   context.generation = std::max(context.generation, what.generation());
   context.home_region

@@ -42,7 +42,7 @@ void service_machine::subscribed(const v1::scheduler::Event::Subscribed& what) {
   const auto& master = what.master_info();
   context.framework_id = what.framework_id().value();
   orphans.subscribed(what.generation());
-  launches.subscribed(what);
+  launches.subscribed();
   reservations.retry_growth();
   context.home_region = master.domain().fault_domain().region().name();
   // The masters that this process was told of may all have been replaced.

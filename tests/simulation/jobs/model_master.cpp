@@ -95,7 +95,6 @@ void model_cluster::subscribe() {
   Event event;
   event.set_type(Event::SUBSCRIBED);
   event.mutable_subscribed()->mutable_framework_id()->set_value("jobs");
-  event.mutable_subscribed()->set_takes_demands(true);
   scheduler_(event);
   for (auto& [id, one] : tasks_)
     later(time_.random_duration(second), one, [this](task& repeated) {

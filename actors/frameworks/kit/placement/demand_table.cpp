@@ -43,13 +43,7 @@ const char* phrase_of(DemandStatus::State state) {
 
 } // namespace
 
-void demand_table::subscribed(const v1::scheduler::Event::Subscribed& what) {
-  is_supported_ = what.takes_demands();
-  refresh();
-}
-
 void demand_table::take_statuses(const v1::scheduler::Event::Demands& news) {
-  is_supported_ = true;
   for (const auto& reported : news.statuses()) {
     auto* found = find_stated(reported.name());
     if (found == nullptr)
@@ -162,8 +156,6 @@ void demand_table::fill_slots(bool only_urgent) {
 }
 
 void demand_table::flush() {
-  if (!is_supported_)
-    return;
   // After a step back of the clock, the deadlines would lie far ahead.
   auto horizon = now_ < std::exchange(flushed_at_, now_) ? INT64_MAX : now_;
   while (!delayed_.empty() && delayed_.begin()->second->due <= horizon) {
@@ -204,8 +196,7 @@ std::optional<timestamp> demand_table::next_deadline() const {
   auto next
     = std::min(delayed_.empty() ? INT64_MAX : delayed_.begin()->second->due,
                queued_.empty() ? INT64_MAX : rotate_at_);
-  return is_supported_ && next != INT64_MAX ? std::optional{next}
-                                            : std::nullopt;
+  return next != INT64_MAX ? std::optional{next} : std::nullopt;
 }
 
 std::string demand_table::name_of(const std::string& key) const {
@@ -223,8 +214,6 @@ std::string demand_table::explain(const std::string& key) const {
   if (found == entries_.end())
     return {};
   const auto& one = found->second;
-  if (!is_supported_ && one.kind.needs_demand())
-    return "gangs and preemptible tasks need cluster version 15";
   if (!one.status.has_name())
     return {};
   const auto& detail = one.status.message();

@@ -34,7 +34,6 @@ public:
     // nop
   }
 
-  void subscribed(const v1::scheduler::Event::Subscribed& what);
   void take_statuses(const v1::scheduler::Event::Demands& news);
 
   /// Tasks have begun to wait, or their count or their peers have changed.
@@ -110,7 +109,6 @@ private:
   commit_queue& commits_;
   const timestamp& now_;
   describer describe_;
-  bool is_supported_ = false;
   uint64_t last_number_ = 0;
   std::unordered_map<std::string, entry> entries_;
   std::map<std::string, size_t> ordinary_roles_;

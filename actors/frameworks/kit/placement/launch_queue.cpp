@@ -18,8 +18,8 @@ launch_queue::launch_queue(const std::string& role, commit_queue& commits,
   // nop
 }
 
-void launch_queue::subscribed(const v1::scheduler::Event::Subscribed& what) {
-  stated_.subscribed(what);
+void launch_queue::subscribed() {
+  stated_.refresh();
   resubscribed();
 }
 

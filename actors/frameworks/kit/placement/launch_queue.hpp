@@ -32,7 +32,7 @@ public:
   launch_queue& operator=(const launch_queue&) = delete;
   virtual ~launch_queue() = default;
 
-  void subscribed(const v1::scheduler::Event::Subscribed& what);
+  void subscribed();
 
   /// The calls that wait for no commit: DECLINE, SUPPRESS, REVIVE, and an
   /// UPDATE_FRAMEWORK that has only its roles.

@@ -33,7 +33,6 @@ protected:
     machine->set_time(now += downtime);
     Event::Subscribed subscribed;
     subscribed.set_generation(generation);
-    subscribed.set_takes_demands(true);
     take(Call::SET_DEMANDS);
     machine->subscribed(subscribed);
     for (const auto& [key, value] : stored)

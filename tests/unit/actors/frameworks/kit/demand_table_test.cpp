@@ -11,10 +11,6 @@ namespace {
 
 class DemandTableTest : public testing::Test {
 protected:
-  DemandTableTest() {
-    table.take_statuses({});
-  }
-
   std::map<std::string, v1::Demand> stated_after(timestamp span) {
     now_ += span;
     table.flush();
@@ -83,16 +79,6 @@ TEST_F(DemandTableTest, OnlyAPriorityGetsAFreedSlotAtOnceWhileTheLogIsBehind) {
   EXPECT_THAT(stated_after(demand_delay),
               testing::ElementsAre(testing::Key("urgent")));
   EXPECT_EQ(stated_after(500).size(), 8U);
-}
-
-TEST_F(DemandTableTest, WaitsForAClusterThatTakesDemands) {
-  table.subscribed({});
-  table.want("a", {.is_gang = true});
-  EXPECT_EQ(stated_after(1'000).size(), 0U);
-  EXPECT_FALSE(table.next_deadline());
-  EXPECT_THAT(table.explain("a"), testing::HasSubstr("version 15"));
-  table.take_statuses({});
-  EXPECT_EQ(stated_after(0).size(), 1U);
 }
 
 TEST_F(DemandTableTest, RepeatsARefusedDemandAlsoIfTheClockGoesBack) {

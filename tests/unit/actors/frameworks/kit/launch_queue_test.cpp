@@ -54,7 +54,7 @@ TEST_F(LaunchQueueTest, AsksForOffersOnlyWhileOrdinaryTasksWait) {
   EXPECT_THAT(call_types(), IsEmpty());
   queue.stated().withdraw("b");
   EXPECT_THAT(call_types(), ElementsAre("SUPPRESS"));
-  queue.subscribed({});
+  queue.subscribed();
   EXPECT_THAT(call_types(), ElementsAre("SUPPRESS"));
 }
 

@@ -20,7 +20,6 @@ protected:
   void meet_new_master() {
     v1::scheduler::Event::Subscribed what;
     what.mutable_framework_id()->set_value("own");
-    what.set_takes_demands(takes_demands);
     machine->subscribed(what);
     for (const auto& entry : tasks)
       update(entry.first, v1::TASK_RUNNING);
@@ -133,7 +132,6 @@ protected:
   std::optional<uint32_t> requests;
   std::string silent_task;
   size_t readings = 0;
-  bool takes_demands = false;
   v1::Demand last_demand;
   /// By task: its age and its cpu time, in seconds.
   std::map<std::string, std::pair<double, double>> counters;
