@@ -28,6 +28,7 @@ agora_library(actors/master_decisions
           frameworks/mesos_subscription.cpp frameworks/standby_handler.cpp
           frameworks/teardown_handler.cpp
           leadership/digest_points.cpp leadership/master_standing.cpp
+          leadership/version_raise.cpp
           leadership/waiting_bodies.cpp leadership/waiting_reads.cpp
           machine/call_receipts.cpp machine/master_backpressure.cpp
           machine/master_calls.cpp machine/master_deadlines.cpp
@@ -93,6 +94,7 @@ agora_library(actors/master ACTORS
           actor/body_intake.cpp actor/history_requests.cpp
           actor/master_access.cpp actor/master_actor.cpp actor/master_role.cpp
           actor/master_tools.cpp actor/master_turn.cpp
+          actor/master_upgrade.cpp
           history/gap_filling.cpp history/history_actor.cpp
           history/use_copying.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator_actor

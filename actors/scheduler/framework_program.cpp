@@ -44,8 +44,7 @@ connect_function connect_to(std::vector<node_address> masters,
     options.backoff = backoff_of_few;
     options.introduction.set_protocol_version(session_protocol_version);
     options.introduction.set_kind(session::SCHEDULER);
-    options.introduction.set_software(own_software().empty() ? "agora framework"
-                                                             : own_software());
+    options.introduction.set_software(own_software_or("agora framework"));
     auto link
       = spawn_tcp_link(system, driver.address(), {.credentials = credentials});
     return spawn_connectors<session::MasterToScheduler>(system, driver, options,

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/command_line.hpp"
+#include "runtime/contract/program_build.hpp"
 #include "tools/agora/client/login_file.hpp"
 #include "tools/agora/client/login_refresh.hpp"
 #include "tools/agora/commands/tool_commands.hpp"
@@ -26,6 +27,7 @@ void move_compose_flags(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   move_compose_flags(argc, argv);
+  agora::own_software() = agora::dated_version("agora");
   agora::tool_commands commands;
   commands.line.version(agora::full_version("agora"));
   agora::load_process_credentials_by([&] {

@@ -9,6 +9,7 @@
 #include "actors/session/connector_actor.hpp"
 #include "actors/session/master_sessions.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/contract/program_build.hpp"
 #include "runtime/security/client_credentials.hpp"
 
 #include <caf/actor_system.hpp>
@@ -44,7 +45,7 @@ void dial_masters(watch_ptr self) {
     options.session.kind = session::SCHEDULER;
     options.introduction.set_kind(session::SCHEDULER);
     options.introduction.set_protocol_version(session_protocol_version);
-    options.introduction.set_software("agora discovery");
+    options.introduction.set_software(own_software());
     return spawn_connectors<session::MasterToScheduler>(
       self->system(), master_watch_actor{self}, options, link);
   });
