@@ -3,9 +3,7 @@
 #include "runtime/http/http_connection.hpp"
 
 #include "runtime/base/text_file.hpp"
-#include "runtime/contract/codes.hpp"
 #include "runtime/contract/program_build.hpp"
-#include "runtime/contract/release_window.hpp"
 #include "runtime/http/posted_reply.hpp"
 #include "runtime/http/request_guard.hpp"
 #include "runtime/http/response_compression.hpp"
@@ -32,16 +30,6 @@ http_response server_error(int status, const std::string& message) {
   return {status,
           {{"Content-Type", "application/json"}},
           R"({"message":")" + message + "\"}"};
-}
-
-/// Users' programs serve HTTP too, and must answer the tools of every release.
-std::optional<http_response> release_refusal(const http_request& request) {
-  auto refused = check_release(field_value(request.headers, "User-Agent"));
-  if (!refused || own_software().empty())
-    return std::nullopt;
-  auto response = server_error(409, text_of(refused));
-  response.headers.emplace_back(codes::error_header, codes::of(refused));
-  return response;
 }
 
 bool is_upload(const http::request_header<>& head,
@@ -211,7 +199,10 @@ void http_connection::dispatch() {
     request.headers.emplace_back(field.name_string(), field.value());
   if (auto foreign = check_request_origin(request, server_.options))
     return refuse(403, text_of(foreign));
-  if (auto refusal = release_refusal(request))
+  // Users' programs serve HTTP too, and must answer the tools of every release.
+  if (auto refusal
+      = release_refusal(field_value(request.headers, "User-Agent"));
+      refusal && !own_software().empty())
     return respond(std::move(*refusal));
   // A ping of the server itself (RFC 9110, 9.3.7), as http_proxy sends it.
   if (request.method == "OPTIONS" && request.target == "*")

@@ -3,6 +3,8 @@
 #include "runtime/http/request_guard.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/codes.hpp"
+#include "runtime/contract/release_window.hpp"
 
 #include <arpa/inet.h>
 
@@ -42,6 +44,16 @@ status check_request_origin(const http_request& request,
       && origin != "https://" + host)
     return fail(errc::permission_denied, "Cross-origin requests are refused");
   return {};
+}
+
+std::optional<http_response> release_refusal(std::string_view software) {
+  auto refused = check_release(software);
+  if (!refused)
+    return std::nullopt;
+  return http_response{409,
+                       {{"Content-Type", "application/json"},
+                        {codes::error_header, codes::of(refused)}},
+                       R"({"message":")" + text_of(refused) + "\"}"};
 }
 
 } // namespace agora

@@ -87,9 +87,10 @@ class ReleaseWindowTest(ApiTest):
         refused = report(f"agorad 0.{TOO_OLD}.0")
         self.assertRefused(refused, 409, refusal(TOO_OLD))
         self.assertEqual(refused.getheader("Agora-Code"), "unsupported_release")
-        self.assertIn(b"a build from before 0.24", report(
-            "agora", software="agorad 0.1.0 (commit 455746dd0000, "
-                              "cluster version 22) committed 1").data)
+        self.assertRefused(
+            report("agora", software="agorad 0.1.0 (commit 455746dd0000, "
+                                     "cluster version 22) committed 1"),
+            409, "a build from before 0.24")
         self.assertNotIn("edge", self.cluster.agora("endpoints"))
         self.assertEqual(report("agora").status, 200)
         self.assertIn("edge", self.cluster.agora("endpoints"))

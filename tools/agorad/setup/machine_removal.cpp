@@ -77,9 +77,7 @@ status check_address_is_current(const machine_record& record) {
 status cannot_ask(const status& reason) {
   const auto* remedy
     = "; start the masters, or add --offline if the cluster is gone for good";
-  if (code_of(reason) == errc::permission_denied)
-    remedy = "; upgrade the masters first";
-  else if (code_of(reason) == errc::conflict)
+  if (code_of(reason) == errc::conflict)
     remedy = "; start it, or remove it with `agora gone`";
   else if (code_of(reason) == errc::unauthenticated)
     remedy = "; renew it by `agorad join` with a new token, or add --offline "

@@ -3,7 +3,6 @@
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 
 #include "actors/frameworks/service/model/instance_id.hpp"
-#include "runtime/contract/release_window.hpp"
 #include "runtime/contract/traffic_counts.hpp"
 
 #include <algorithm>
@@ -56,9 +55,6 @@ void balancer_handler::resume() {
 
 status balancer_handler::take_report(const std::string& name,
                                      const catalog::Report& report) {
-  // A balancer from before 0.24 names its release only here.
-  if (auto refused = check_release(report.software()))
-    return refused;
   auto& all = context_.table.balancers;
   auto is_new = !all.contains(name);
   if (is_new && all.size() >= balancers_limit)

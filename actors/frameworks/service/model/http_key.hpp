@@ -15,7 +15,8 @@
 namespace agora::service {
 
 /// In the catalog, HAPROXY_n_ with this name marks the ports that the key is
-/// about.
+/// about. An older balancer leaves an app out if an unknown label mentions
+/// "acl", so that is its value whenever ignoring the key would be unsafe.
 inline constexpr const char* http_marker_label = "AGORA_HTTP";
 
 /// The catalog has `timeout` as a number of seconds, up to this.

@@ -56,8 +56,10 @@ void describe_http(const App& app, catalog::Definition& into,
     *into.mutable_http() = http;
     into.mutable_http()->clear_paths();
     add_access(app, into);
+    auto restricts
+      = !http.paths().empty() || http.https_only() || http.has_prefix();
     for (auto index : http_key_ports(app, into.has_rule()))
-      labels[http_marker_of(index)] = "true";
+      labels[http_marker_of(index)] = restricts ? "acl" : "true";
   }
   // Docker's ports never cut a slow answer off.
   if (auto seconds = http_timeout_of(app);
@@ -109,7 +111,7 @@ void add_next_access(const App& routed, const App& next,
   for (auto index : http_key_ports(routed, into.has_rule())) {
     auto& label = *into.add_labels();
     label.set_key(http_marker_of(index));
-    label.set_value("true");
+    label.set_value("acl");
   }
 }
 

@@ -215,9 +215,15 @@ tool_exit create_token(access_call& call) {
                        + with.project);
   if (with.ttl)
     wanted.set_ttl_ns(std::chrono::nanoseconds{*with.ttl}.count());
+  auto wanted_project = wanted.project();
   auto made = call.cluster.ask(std::move(request));
   if (!made)
     return report(made.error());
+  // No master from before 0.24 refuses this tool. It ignores the project, and
+  // its token for the whole role must not be handed out.
+  if (made->token().principal().project() != wanted_project)
+    return report(fail(errc::version_mismatch,
+                       "the leader is from before 0.24; upgrade the cluster"));
   if (call.tool.json())
     return print_json(made->token());
   std::fputs(principal_line(made->token().principal()).c_str(), stderr);

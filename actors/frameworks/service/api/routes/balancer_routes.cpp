@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/model/published_ports.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/http/request_guard.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -200,6 +201,9 @@ http_response report_balancer(api_call& call) {
     return message_response(400, text_of(bad));
   if (!is_token(name, "._-", 100) || report.url().size() > 1024)
     return message_response(400, "The balancer's name or URL is not valid");
+  // A balancer from before 0.24 names its release only here.
+  if (auto refusal = release_refusal(report.software()))
+    return *refusal;
   if (auto bad = call.commands.report_balancer(name, report))
     return message_response(code_of(bad) == errc::conflict ? 409 : 422,
                             text_of(bad));

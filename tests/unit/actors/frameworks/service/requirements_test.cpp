@@ -62,7 +62,7 @@ TEST_F(RequirementsTest, ASchedulerErasesTheKeyIfNothingNeedsIt) {
 
 TEST_F(RequirementsTest, AcceptsTheKeysOfEarlierReleases) {
   for (const std::string& key :
-       {key_of(previous_release), std::string{"requires/canary"},
+       {key_of(agora::previous_release), std::string{"requires/canary"},
         std::string{"deployment/claim/upgrade this scheduler for executors"}})
     EXPECT_FALSE(machine->load(key, "\x32\x01\xff")) << key;
 }
