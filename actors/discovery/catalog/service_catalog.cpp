@@ -173,7 +173,8 @@ void service_catalog::replace(catalog::Snapshot snapshot, bool is_of_tenant) {
         && snapshot.generation() > service->generation())
       restored_ = snapshot.generation();
   }
-  auto generation = snapshot.generation();
+  auto generation
+    = snapshot.has_generation() ? snapshot.generation() : restored_;
   generations_[snapshot.framework()] = generation;
   for (auto& service : *snapshot.mutable_services()) {
     if (!is_service_id(service.definition().id()))
