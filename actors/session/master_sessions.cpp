@@ -58,7 +58,10 @@ void master_sessions::said(session_number number,
 }
 
 void master_sessions::not_reached(const dial_failed& failure) {
-  auto first = unreached_.insert(failure.address).second;
+  // A master that was down may refuse once it is back, and that has a remedy.
+  auto first
+    = unreached_.insert(failure.address + to_string(code_of(failure.reason)))
+        .second;
   logfmt::log(first ? spdlog::level::warn : spdlog::level::debug,
               "master not reached address={} reason={} retry_ms={}",
               failure.address, describe(failure.reason),

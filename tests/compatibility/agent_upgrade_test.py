@@ -175,7 +175,8 @@ class AgentUpgradeTest(ApiTest):
     def test_an_agent_that_was_not_stopped_is_refused_and_keeps_its_task(self):
         self.launch("kept")
         self.upgrade_masters()
-        eventually(lambda: REFUSAL in self.cluster.log("agent1"))
+        # That agent logs only its first failure to reach each master.
+        eventually(lambda: REFUSAL in self.cluster.log("master1"))
         self.assertEqual(self.cluster.metric("master/slaves_active"), 0)
         self.cluster.kill("agent1")
         self.cluster.start("agent1")

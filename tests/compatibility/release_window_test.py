@@ -38,13 +38,19 @@ class ReleaseWindowTest(ApiTest):
         framework.launch("kept", f"echo start >>{starts}; cat {gate}")
         framework.status("kept", "TASK_RUNNING")
         self.cluster.kill("agent1")
+        self.cluster.kill("master1")
         self.programs.install_as(TOO_OLD)
+        earlier = len(self.cluster.log("agent1"))
         self.cluster.start("agent1")
+        eventually(lambda: "master not reached"
+                   in self.cluster.log("agent1")[earlier:])
+        self.programs.install()
+        self.cluster.start("master1")
         eventually(lambda: refusal(TOO_OLD) in self.cluster.log("agent1"))
+        framework = self.scheduler(checkpoint=True, id=framework.id)
         self.assertEqual(self.cluster.metric("master/slaves_active"), 0)
 
         self.cluster.kill("agent1")
-        self.programs.install()
         self.cluster.start("agent1")
         self.cluster.await_ready()
         # This fails unless the task still reads the other end.
@@ -119,7 +125,7 @@ class ReleaseWindowTest(ApiTest):
         cluster.restore(archive / "backup", waits=False)
         eventually(lambda: "backup failed" in cluster.log("master1"))
         self.assertIn("must back up the data of an older release",
-                      self.tool("--timeout", "5s", "agents").stderr)
+                      self.tool("weight", "set", "early", "2").stderr)
         obstacle.unlink()
         cluster.leader()
         self.assertIn("finished", cluster.agora("task", "quick.1"))
