@@ -303,36 +303,34 @@ Spec app_reader::read(json_value definition, findings& found) const {
   return spec;
 }
 
-/// Marathon ignores `network`, and real definitions have other settings there
-/// by mistake. So a value that cannot be used is only a warning.
-/// @param must_stay_valid The same holds for one that makes the app invalid.
-void expand_or_ignore_network(const app_reader& reader, const json_value& given,
-                              bool must_stay_valid, json_value& definition,
-                              findings& found) {
-  auto expanded = definition;
-  auto bad = expand_short_key("network", given, expanded);
-  if (!bad && must_stay_valid)
-    bad = reader.check(expanded, found);
-  if (bad)
-    found.warn_of_ignored("network", reader.path + "/network",
-                          "is ignored: it " + text_of(bad));
-  else
-    definition = std::move(expanded);
-}
-
+/// A short key that cannot be used, or that makes the app invalid, is an error
+/// at that key. Only `network` gets a warning instead: Marathon ignores it, and
+/// real definitions have other settings there by mistake.
 Spec read_short_app(const app_reader& reader, const json_value& given,
                     json_value definition, findings& found) {
-  const bool may_ignore_network
-    = !given["network"].is_null() && !asks_for_cluster_network(given);
+  if (asks_for_cluster_network(given))
+    if (auto bad = expand_short_key("network", given, definition)) {
+      found.reject(reader.path + "/network", text_of(bad));
+      return reader.read(std::move(definition), found);
+    }
   // An app with `primary` is not from Marathon.
-  const bool must_stay_valid = may_ignore_network && is_blank(given["primary"])
-                               && !reader.check(definition, found);
-  for (const std::string key : app_short_keys)
-    if (key == "network" && may_ignore_network)
-      expand_or_ignore_network(reader, given, must_stay_valid, definition,
-                               found);
-    else if (auto bad = expand_short_key(key, given, definition))
+  const bool must_stay_valid
+    = is_blank(given["primary"]) && !reader.check(definition, found);
+  for (const auto* key : app_short_keys) {
+    if (given[key].is_null())
+      continue;
+    auto expanded = definition;
+    auto bad = expand_short_key(key, given, expanded);
+    if (!bad && must_stay_valid)
+      bad = reader.check(expanded, found);
+    if (bad && key != std::string_view{"network"})
       found.reject(reader.path + "/" + key, text_of(bad));
+    else if (bad)
+      found.warn_of_ignored(key, reader.path + "/" + key,
+                            "is ignored: it " + text_of(bad));
+    else
+      definition = std::move(expanded);
+  }
   // Compose's users expect an image to have ports of its own.
   if (definition["cmd"].is_null() && !given["image"].is_null()
       && given["port"].is_null() && definition["networks"].is_null()

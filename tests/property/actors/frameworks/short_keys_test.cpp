@@ -83,7 +83,7 @@ TEST(ShortKeysTest, AKeyThatCannotBeUsedIsAnError) {
     {"cmd: x, labels: {HAPROXY_0_VHOST: a}, domains: [b]", "/domains"},
     {"cmd: x, health: true", "/health"},
     {"cmd: x, healthChecks: [{protocol: TCP}], health: /", "/health"},
-    {"cmd: x, ports: [], health: /", "/healthChecks(0)"}};
+    {"cmd: x, ports: [], health: /", "/health"}};
   for (const auto& [keys, path] : cases) {
     const read_keys app{keys};
     ASSERT_EQ(app.found.errors.size(), 1U) << keys;
