@@ -90,7 +90,12 @@ def files(root, paths):
 def programs(root, *names):
     """With the shared libraries that they load."""
     paths = {root / name for name in names}
-    search = ":".join(map(str, root.glob("**/lib/*-linux-gnu*")))
+    # An image's loader would not find the libraries of a compiler in /opt.
+    folders = [
+        *root.glob("**/lib/*-linux-gnu*"),
+        *pathlib.Path("/lib").glob("*-linux-gnu*"),
+    ]
+    search = ":".join(map(str, folders))
     loaded = subprocess.check_output(
         ["/usr/bin/ldd", *paths], env={"LD_LIBRARY_PATH": search}, text=True
     )

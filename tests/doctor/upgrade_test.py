@@ -5,12 +5,12 @@
 import json
 import pathlib
 import subprocess
-import tarfile
 import unittest
 
 from cluster import BIN, Cluster, eventually, request
 
-FIXTURES = pathlib.Path(__file__).parent / "../compatibility/data"
+FIXTURES = pathlib.Path(__file__).parent / "../compatibility"
+PREVIOUS_BACKUP = FIXTURES / "releases/variables-24.backup"
 
 
 def left(cluster):
@@ -30,12 +30,10 @@ class UpgradeTest(unittest.TestCase):
             backups = cluster.directory / "master1/backups"
             self.assertFalse(backups.exists(), "a new cluster needs none")
             backups.touch()
-            with tarfile.open(FIXTURES / "cluster-16.tar.xz") as fixture:
-                fixture.extract("backup", cluster.directory)
-            cluster.restore(cluster.directory / "backup")
+            cluster.restore(PREVIOUS_BACKUP)
             eventually(lambda: "backup failed" in cluster.log("master1"))
             self.assertRegex(
-                left(cluster)["cluster"], "version 16.*Not a directory"
+                left(cluster)["cluster"], "version 24.*Not a directory"
             )
 
             cluster.stop("master1")
@@ -46,7 +44,7 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(left(cluster), {})
             [kept] = backups.glob("*-before-version-*.backup")
             cluster.restore(kept)
-            eventually(lambda: cluster.log("master1").count("from=16") == 2)
+            eventually(lambda: cluster.log("master1").count("from=24") == 2)
 
     def test_names_an_older_balancer(self):
         with Cluster(agents=0) as cluster:

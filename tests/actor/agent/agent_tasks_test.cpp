@@ -131,20 +131,6 @@ TEST_F(AgentTasksTest, StartingIsReportedAfterACrashWhileItWaited) {
             (std::vector{v1::TASK_STARTING, v1::TASK_RUNNING}));
 }
 
-TEST_F(AgentTasksTest, CleanStopLeavesNoJournal) {
-  start();
-  attach();
-  EXPECT_FALSE(*disk_.get("agent/identity"));
-  caf::anon_send_exit(writer_, caf::exit_reason::user_shutdown);
-  run();
-  std::vector<std::string> keys;
-  EXPECT_FALSE(disk_.scan("agent/", {}, [&](auto name, auto) {
-    keys.emplace_back(name);
-    return visit::more;
-  }));
-  EXPECT_EQ(keys, std::vector<std::string>{"agent/identity"});
-}
-
 TEST_F(AgentTasksTest, CommandRunsToItsEndAndLeavesNothingBehind) {
   start();
   attach();

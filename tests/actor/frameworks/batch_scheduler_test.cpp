@@ -95,7 +95,7 @@ TEST_F(BatchScheduler, DeclinesWhatItCannotUseAndAsksAgainWhenItCan) {
   send_offers({make_offer("o1", 0.01, 100)});
   EXPECT_THAT(take_calls(), ElementsAre(Call::DECLINE));
   send_offers({make_offer("o2", 1, 100)});
-  EXPECT_THAT(take_calls(), ElementsAre(Call::ACCEPT));
+  EXPECT_THAT(take_calls(), ElementsAre(Call::ACCEPT, Call::SUPPRESS));
   EXPECT_EQ(launched().size(), 1u);
   send_update("job-1.1", v1::TASK_FAILED, "exited with status 1");
   EXPECT_THAT(take_calls(), ElementsAre(Call::REVIVE));
@@ -134,9 +134,6 @@ TEST_F(BatchScheduler, AnInterruptKillsWhatRunsAndStartsNothing) {
 
 TEST_F(BatchScheduler, ABacklogDemandsRoomThoughSomeJobsKeepStarting) {
   start("a\nb\nc\nd\ne\nf");
-  v1::scheduler::Event enabled;
-  enabled.set_type(v1::scheduler::Event::DEMANDS);
-  send(enabled);
   for (const auto* offer : {"o1", "o2", "o3", "o4"}) {
     send_offers({make_offer(offer, 0.1, 100)});
     advance(ordinary_offers_for / 2);
@@ -144,10 +141,10 @@ TEST_F(BatchScheduler, ABacklogDemandsRoomThoughSomeJobsKeepStarting) {
   EXPECT_THAT(take_calls(), testing::Contains(Call::SET_DEMANDS));
 }
 
-TEST_F(BatchScheduler, TimeAloneChangesNothing) {
+TEST_F(BatchScheduler, TimeAloneOnlyStatesADemand) {
   start("true");
   advance(1h);
-  EXPECT_THAT(take_calls(), IsEmpty());
+  EXPECT_THAT(take_calls(), ElementsAre(Call::SET_DEMANDS));
   EXPECT_FALSE(end_);
 }
 

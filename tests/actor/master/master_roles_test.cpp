@@ -235,9 +235,9 @@ TEST_F(MasterRolesTest, WhatTheLogSaysBeforeTheMasterKnowsItIsNotLost) {
 // An older master could not follow any more.
 TEST_F(MasterRolesTest, TheVersionStaysUntilAllMastersAreUpdated) {
   start_standby();
-  commit_of_others(1, founding_entries(oldest_cluster_version));
-  lead(2, oldest_cluster_version);
-  EXPECT_EQ(inside().cluster().version(), oldest_cluster_version);
+  commit_of_others(1, founding_entries(previous_release));
+  lead(2, previous_release);
+  EXPECT_EQ(inside().cluster().version(), previous_release);
   lead(2, cluster_version);
   EXPECT_EQ(inside().cluster().version(), cluster_version);
 }

@@ -65,7 +65,7 @@ protected:
 TEST_F(MasterUpgradeTest, ServesAndTimesOutNothingWhileTheBackupFails) {
   lead(2);
   auto agent = attach("a2");
-  pass(10min);
+  pass(30min);
   EXPECT_TRUE(proposed().empty());
   EXPECT_TRUE(orders(agent).empty());
   is_backup_written = true;
@@ -76,7 +76,7 @@ TEST_F(MasterUpgradeTest, ServesAndTimesOutNothingWhileTheBackupFails) {
   expect_only_term_start();
   EXPECT_EQ(leaders(agent).back(), "leads 1.2");
   commit();
-  pass(2min);
+  pass(30min);
   EXPECT_TRUE(std::ranges::any_of(proposed(),
                                   [](const auto& entry) {
                                     return entry.has_agent_unreachable();

@@ -228,7 +228,7 @@ TEST_F(DoctorTest, AMasterLagsOnlyIfItDoesNotCatchUp) {
     };
     seen = *survey{ask, {}}.take(false);
     EXPECT_EQ(found().starts_with("WARNING lag"), pace == 0);
-    EXPECT_EQ(seen.diagnosis().findings_size(), 7);
+    EXPECT_EQ(seen.diagnosis().findings_size(), 8);
   }
 }
 

@@ -97,12 +97,12 @@ TEST_F(ClusterVersion, ThirteenExemptsOnlyTheTenantsThatExist) {
     change.mutable_parent_id()->set_value(root.text());
     change.set_incarnation(1);
     change.mutable_child()->set_name(name);
-    change.mutable_child()->set_role(name);
+    change.mutable_child()->set_role("dev/" + name);
     change.mutable_child()->mutable_tenancy();
     accepted(entry);
   };
   auto exemptions = [&](const std::string& role) {
-    return exemptions_of(effective_policy(state, role)).size();
+    return exemptions_of(effective_policy(state, "dev/" + role)).size();
   };
   add_tenant("alpha");
   version = cluster_version;

@@ -71,10 +71,10 @@ TEST_F(LaunchQueueTest, AsksAgainOnceWhenTheLogHasCaughtUp) {
   commits.write("key", std::string(launch_backlog_bytes, 'x'));
   decline_an_offer();
   EXPECT_THAT(call_types(), ElementsAre("DECLINE"));
-  EXPECT_TRUE(queue.next_deadline());
+  EXPECT_LT(queue.next_deadline(), queue.stated().next_deadline());
   commits.take();
   EXPECT_THAT(call_types(), ElementsAre("REVIVE"));
-  EXPECT_FALSE(queue.next_deadline());
+  EXPECT_EQ(queue.next_deadline(), queue.stated().next_deadline());
   decline_an_offer();
   EXPECT_THAT(call_types(), ElementsAre("DECLINE"));
 }

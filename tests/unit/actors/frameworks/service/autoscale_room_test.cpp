@@ -19,6 +19,7 @@ protected:
 
   /// The next one that is stated.
   v1::Demand await_demand() {
+    last_demand.Clear();
     meet_new_master();
     for (int i = 0; i < 20 && !last_demand.has_name(); ++i)
       run_half_second();

@@ -126,6 +126,16 @@ TEST_F(DockerRulesTest, AWriteJustBeforeAReleaseMakesItStopFirst) {
   release_bound("2");
   report_volume(old, false);
   EXPECT_TRUE(offer().empty());
+  auto pull = std::ranges::find_if(all_calls, [](const auto& call) {
+    return call.has_pull_image();
+  });
+  ASSERT_NE(pull, all_calls.end());
+  v1::scheduler::Event event;
+  auto& pulled = *event.mutable_image_pull();
+  *pulled.mutable_task_id() = pull->pull_image().task_id();
+  pulled.set_request(pull->pull_image().request());
+  pulled.set_state(v1::ImagePull::PULLED);
+  handle(event);
   EXPECT_TRUE(killed.contains(old));
 }
 

@@ -128,9 +128,10 @@ TEST_F(NetworkRequestTest, TheVerdictNamesTheFirstCause) {
     EXPECT_THAT(explain("alpha", host).problem(), HasSubstr(cause));
   EXPECT_EQ(explain("alpha", address, "source: 1").problem(), "");
   EXPECT_THAT(explain("bravo", full).problem(), HasSubstr("policy refuses"));
-  EXPECT_THAT(
-    explain("alpha", "db", "source: 1 error: 'no resolver'").problem(),
-    HasSubstr("port 653"));
+  EXPECT_THAT(explain("alpha", "db",
+                      "source: 1 error: 'no resolver' code: 'lookup_failed'")
+                .problem(),
+              HasSubstr("port 653"));
   for (const auto& answer : {explain("", full), explain("", "bd"),
                              explain("alpha", "db", "error: 'ended'")}) {
     EXPECT_THAT(answer.problem(), HasSubstr("No task of /shop/web"));
