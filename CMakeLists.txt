@@ -43,6 +43,11 @@ find_package(RapidJSON REQUIRED)
 # libmesos.so links the drivers' libraries. For all targets alike, because they
 # share a precompiled header.
 add_compile_options(-fPIC -fno-semantic-interposition)
+# Clang 14 takes libstdc++'s `if consteval` at run time too, so every change of a
+# string would allocate. Without this macro, the library asks a builtin instead.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  add_compile_options(-U__cpp_if_consteval)
+endif()
 # Each library that a program loads in vain delays its start.
 add_link_options(LINKER:--as-needed)
 
