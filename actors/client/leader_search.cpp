@@ -123,7 +123,8 @@ status leader_search::outcome() const {
               "no master leads: asked " + asked
                 + (others.empty() ? "" : "; " + others)
                 + "; there is no quorum: more than half of the masters must "
-                  "run and reach each other");
+                  "run and reach each other. Or an upgrade waits for a backup, "
+                  "and the leader's log says why");
 }
 
 } // namespace agora

@@ -124,7 +124,7 @@ class ReleaseWindowTest(ApiTest):
         cluster.add_flags("master1", "--backup-dir", obstacle / "backups")
         cluster.restore(archive / "backup", waits=False)
         eventually(lambda: "backup failed" in cluster.log("master1"))
-        self.assertIn("must back up the data of an older release",
+        self.assertIn("an upgrade waits for a backup",
                       self.tool("weight", "set", "early", "2").stderr)
         obstacle.unlink()
         cluster.leader()
