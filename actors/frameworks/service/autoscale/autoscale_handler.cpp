@@ -81,6 +81,7 @@ void autoscale_handler::run_if_due() {
 
 void autoscale_handler::ask() {
   std::vector<const instance_map*> all;
+  all.reserve(services_.size());
   for (const auto& entry : services_)
     all.push_back(&context_.table.find(entry.first)->instances);
   usage_.ask(all, context_.commits);
