@@ -208,11 +208,15 @@ status machine_start::announce_move(const cluster_access& admin) {
   // The master will lead for a moment, so the others must reach this machine.
   bad = bad ? bad : launch("agent");
   bad = bad ? bad : await_agent();
+  if (bad)
+    return bad;
   uint32_t former_leader = 0;
-  bad = bad ? bad : await("master", [&] {
+  bad = await("master", [&] {
     return move_master(admin, own_, former_leader);
   });
-  return bad ? bad : await("master", [&] {
+  if (bad)
+    return bad;
+  return await("master", [&] {
     return move_name_servers(admin, own_);
   });
 }
