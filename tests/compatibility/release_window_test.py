@@ -127,6 +127,7 @@ class ReleaseWindowTest(ApiTest):
         self.assertIn("an upgrade waits for a backup",
                       self.tool("weight", "set", "early", "2").stderr)
         obstacle.unlink()
+        obstacle.mkdir()
         cluster.leader()
         self.assertIn("finished", cluster.agora("task", "quick.1"))
         self.assertTrue([*obstacle.glob(
