@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -96,9 +97,8 @@ struct sandbox_gc_settings {
   double disk_headroom = 0.1;
   /// Between two looks.
   std::chrono::seconds interval{60};
-  /// How long retained volumes are kept. On a full disk they go after the
-  /// sandboxes.
-  std::chrono::seconds volume_retention{std::chrono::hours{24}};
+  /// How long retained volumes are kept. Unset: until they are purged.
+  std::optional<std::chrono::seconds> volume_retention;
 };
 
 /// How tasks' URIs are downloaded and their archives extracted.

@@ -207,18 +207,39 @@ class Restore(DeletionTest):
         self.app("wipe", "/db", deleted["volumes"][0]["reservation"])
         self.await_logs(["start"])
 
-    def test_a_full_disk_ends_the_retention(self):
+    def test_data_outlasts_a_year_and_a_full_disk_until_it_is_purged(self):
         self.start(agent_flags=(
             "--sandbox-disk-headroom", "1", "--sandbox-age", "1s"))
         self.deploy("/db", **DB)
-        self.deploy("/other", **DB)
-        self.await_logs(["start", "start"])
-        self.app("destroy", "/db")
-        log = self.cluster.directory / "agent1.log"
-        eventually(lambda: "for_disk_space=true" in log.read_text())
+        self.await_logs(["start"])
+        self.app("destroy", "/db", "--wait")
+        self.await_logs([], ["start"])
+        self.cluster.kill("agent1")
+        # The name begins with the time of the deletion. The oldest releases
+        # wrote no label beside it.
+        [log] = self.cluster.directory.glob("agent1/volumes/*/*/log")
+        kept = log.parent
+        kept.with_name(f"label.{kept.name}").unlink()
+        since, name = kept.name.split(".", 1)
+        kept.rename(kept.with_name(f"{int(since) - 365 * 86400}.{name}"))
+        self.cluster.start("agent1")
+        for count in 1, 2:
+            self.tool("run", "--", "true")
+            eventually(lambda: count <= self.cluster.metric(
+                "gc/path_removals_succeeded", "agent1"))
         self.assertEqual(self.logs("*"), ["start"])
-        eventually(lambda: self.cluster.get("/metrics/snapshot", "agent1")[
-            "gc/path_removals_succeeded"])
+        self.app("restore", "/db", "--wait")
+        self.await_logs(["start start"])
+
+        self.app("destroy", "/db", "--wait")
+        self.await_logs([], ["start start"])
+        [kept] = self.cluster.directory.glob("agent1/volumes/*/[0-9]*")
+        eventually(
+            lambda: kept.name in self.cluster.agora("volume", "retained"))
+        self.cluster.agora("volume", "purge", "services", "all")
+        eventually(lambda: not self.logs("*"))
+        self.app("forget", "/db")
+        self.assertEqual(self.app("deleted"), "no deleted apps\n")
 
     def test_a_wipe_is_final(self):
         self.start(agent_flags=ROOMY)

@@ -40,6 +40,9 @@ class SpaceTest(VolumeTest):
         self.addCleanup(subprocess.run, ["umount", "-l", disk])
         return disk
 
+    def run_task(self):
+        return self.spawn("run", "--", "true").communicate(timeout=120)[0]
+
     def await_collection(self):
         """Returns once the agent has scanned its disk and collected garbage."""
         def removals():
@@ -49,7 +52,7 @@ class SpaceTest(VolumeTest):
         self.agora("run", "--", "true", check=False)
         eventually(lambda: removals() > before)
 
-    def test_an_app_stops_only_on_a_full_disk_and_before_data_is_evicted(self):
+    def test_a_full_disk_stops_an_app_and_new_work_but_deletes_no_data(self):
         disk = self.start_on_small_disk()
         self.deploy("/old", volumes={"data": 1}, **QUICK)
         self.agora("app", "destroy", "/old", "--wait")
@@ -76,13 +79,34 @@ class SpaceTest(VolumeTest):
         self.assertNotIn(str(disk), str(self.findings("disk")))
 
         fill(disk, 85)
-        eventually(lambda: not self.volumes("agent1", ".retained"))
+        eventually(lambda: "`agora volume purge`" in self.run_task())
         eventually(lambda: str(disk) in str(self.findings("disk")))
         self.assertRegex(request(self.cluster.http["agent1"], "/metrics").data,
                          rb"\nagora_node_disk_used_ratio 0\.[89]")
 
         self.deploy("/db", volumes={"data": 20}, **QUICK)
         self.assertEqual(rows.stat().st_size, 15 * MIB)
+        self.assertEqual(self.volumes("agent1", ".retained"), retained)
+        self.agora("volume", "purge", "services", "all")
+        eventually(lambda: "`agora volume purge`" not in self.run_task())
+        self.assertFalse(self.volumes("agent1", ".retained"))
+
+    def test_a_log_that_fills_the_disk_costs_no_other_app_its_data(self):
+        disk = self.start_on_small_disk()
+        self.deploy("/old", volumes={"data": 1}, **QUICK)
+        (self.volumes("agent1")[0] / "rows").write_text("row")
+        self.agora("app", "destroy", "/old", "--wait")
+        eventually(lambda: self.volumes("agent1", ".retained"))
+        self.deploy("/quiet", **QUICK)
+        task = self.await_task("/quiet")["id"]
+        writer = self.spawn("run", "--", "sh", "-c",
+                            "head -c 70M /dev/zero >>app.log; sleep 60")
+        self.assertIn("requests no disk", writer.communicate(timeout=120)[0])
+        eventually(lambda: shutil.disk_usage(disk).used < 50 * MIB)
+        self.agora("app", "restore", "/old", "--wait")
+        self.assertEqual((self.volumes("agent1")[0] / "rows").read_text(),
+                         "row")
+        self.assertEqual(self.await_task("/quiet")["id"], task)
 
     def test_a_volume_without_its_data_is_critical(self):
         self.start(agents=1)

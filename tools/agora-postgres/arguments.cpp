@@ -17,7 +17,7 @@ Usage: agora-postgres COMMAND [ID] [FLAGS]
   restore ID    makes the database --as ID2 from the archive of ID
   list          shows all databases
   show ID       shows its members, their lag and its backups
-  delete ID     stops it; its volumes are retained for a day, and its archive stays
+  delete ID     stops it; its archive stays, and its volumes until they are purged
   undelete ID   starts it again on those volumes
   serve         is the operator itself; see `serve --help`
 

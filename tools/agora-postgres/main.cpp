@@ -167,7 +167,7 @@ result<json_value> delete_database(const admin_tool& agora,
                                    const arguments& given) {
   if (std::string answer; !given.is_sure && ::isatty(STDIN_FILENO) != 0) {
     std::cerr << "Delete " << given.id
-              << "? Its volumes are retained for a day. [y/N] ";
+              << "? Its volumes stay until `agora volume purge`. [y/N] ";
     if (!std::getline(std::cin, answer) || (answer != "y" && answer != "yes"))
       return fail(errc::conflict, "nothing was deleted");
   }

@@ -48,6 +48,27 @@
 
 namespace agora {
 
+/// A time, or `forever`.
+template <>
+struct setting_codec<std::optional<std::chrono::seconds>> {
+  using limit = std::optional<std::chrono::seconds>;
+  using time_codec = setting_codec<std::chrono::seconds>;
+  static constexpr std::string_view type_name = "TIME";
+
+  static result<limit> parse(std::string_view text) {
+    if (text == "forever")
+      return limit{};
+    auto time = time_codec::parse(text);
+    if (!time)
+      return time.error();
+    return limit{*time};
+  }
+
+  static std::string render(const limit& time) {
+    return time ? time_codec::render(*time) : "forever";
+  }
+};
+
 namespace {
 
 // A custom executor may run for each task, and each keeps a session.
@@ -93,9 +114,6 @@ result<agent_options> make_options(const agent_node_settings& settings,
   if (auto ms = settings.use_interval.count();
       ms != 0 && (ms < 100 || ms > 60'000))
     return fail(errc::invalid_config, "use-interval: 0s, or from 100ms to 1m");
-  // The service framework forgets a deleted app after that time.
-  if (settings.gc.volume_retention > std::chrono::days{30})
-    return fail(errc::invalid_config, "volume-retention: at most 30d");
   if (settings.timeouts.shutdown_notice >= settings.timeouts.shutdown)
     return fail(errc::invalid_config,
                 "shutdown-notice: less than shutdown-timeout, so that tasks "
@@ -150,9 +168,9 @@ result<agent_options> make_options(const agent_node_settings& settings,
   options.gc = settings.gc;
   options.gc.interval = std::clamp(settings.gc.age, std::chrono::seconds{1},
                                    settings.gc.interval);
-  if (settings.gc.volume_retention.count() > 0)
-    options.gc.interval
-      = std::min(options.gc.interval, settings.gc.volume_retention);
+  if (auto retention = settings.gc.volume_retention;
+      retention && retention->count() > 0)
+    options.gc.interval = std::min(options.gc.interval, *retention);
   logfmt::info("agent offers resources=\"{}\"", to_string(*offered));
   return options;
 }
@@ -420,7 +438,7 @@ void add_agent_options(command& cmd, agent_node_settings& settings) {
   cmd.option("--sandbox-disk-headroom", settings.gc.disk_headroom,
              "fraction of the disk to keep free by removing them earlier");
   cmd.option("--volume-retention", settings.gc.volume_retention,
-             "how long a deleted app's volumes are kept; less on a full disk");
+             "how long deleted or replaced data is kept, unless it is purged");
   cmd.option("--fetcher-cache-size", settings.fetcher_cache,
              "disk space for each user's cached downloads; 0: no cache");
   cmd.option("--write-buffer", settings.write_buffer,

@@ -3,7 +3,6 @@
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 
 #include "actors/agent/containerizer/disk_jobs.hpp"
-#include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
@@ -27,8 +26,8 @@ void purge_disk(containerizer_ptr self, const volumes_purge& what) {
   }
   on_thread(
     self, disk_chore(what.root, "purge").lane(self),
-    [what, files = self->state.options.files] {
-      collect_volumes(*files, what);
+    [what] {
+      collect_volumes(what);
       return status{};
     },
     [self, &disk](const status&) {
@@ -41,8 +40,7 @@ void purge_disk(containerizer_ptr self, const volumes_purge& what) {
 void purge_all_disks(containerizer_ptr self, const volumes_purge& what) {
   self->send(self->state.keepers.janitor, what);
   for (const auto& entry : self->state.disks)
-    purge_disk(
-      self, {entry.first, what.is_expired, eviction_limit(self, entry.first)});
+    purge_disk(self, {entry.first, what.is_expired});
 }
 
 /// @param change What a keeper does for the request.
@@ -56,15 +54,16 @@ void change_volume(containerizer_ptr self, const Request& what,
   request_status(self, self->state.keepers.maker, timeout, what, then);
 }
 
-void purge_retained_volumes(containerizer_ptr self, wall_time now) {
+void expire_retained_volumes(containerizer_ptr self, wall_time now) {
   const auto& options = self->state.options;
+  if (!options.gc.volume_retention)
+    return;
   auto is_expired
     = [jumps = self->state.jumps,
-       oldest = now - options.gc.volume_retention](wall_time since) {
+       oldest = now - *options.gc.volume_retention](wall_time since) {
         return jumps.corrected(since) <= oldest;
       };
-  purge_all_disks(self, {volume_root(options.work_dir), is_expired,
-                         eviction_limit(self, {})});
+  purge_all_disks(self, {volume_root(options.work_dir), is_expired});
 }
 
 void spare_sandboxes_in_use(containerizer_state& state) {
@@ -102,8 +101,7 @@ void collect_garbage(containerizer_ptr self, sandbox_inventory inventory) {
                           state.options.gc, now);
   if (!garbage.sandboxes.empty() || !garbage.expendable.empty())
     self->send(state.keepers.janitor, std::move(garbage));
-  // On a full disk, old logs must go before data does.
-  purge_retained_volumes(self, now);
+  expire_retained_volumes(self, now);
 }
 
 } // namespace
@@ -126,7 +124,7 @@ destroy_volume(containerizer_ptr self, const volume_remove& what) {
       const auto& options = self->state.options;
       auto removal = what;
       removal.now = options.clock();
-      if (options.gc.volume_retention.count() == 0)
+      if (options.gc.volume_retention == std::chrono::seconds{0})
         removal.owner.clear();
       change_volume(self, removal, remove_or_retain_volume,
                     options.file_timeout,
@@ -152,8 +150,13 @@ void purge_destroyed_volumes(containerizer_ptr self) {
 }
 
 void look_for_garbage(containerizer_ptr self) {
+  self->delayed_send(self, self->state.options.gc.interval,
+                     caf::tick_atom::value);
+  collect_garbage_now(self);
+}
+
+void collect_garbage_now(containerizer_ptr self) {
   auto& state = self->state;
-  self->delayed_send(self, state.options.gc.interval, caf::tick_atom::value);
   if (std::exchange(state.listing, true))
     return;
   purge_destroyed_volumes(self); // What a crash has left.

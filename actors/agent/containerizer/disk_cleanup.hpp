@@ -15,6 +15,10 @@ destroy_volume(containerizer_ptr self, const volume_remove& what);
 /// Removes the sandboxes that are due, and schedules the next tick.
 void look_for_garbage(containerizer_ptr self);
 
+/// The same between two ticks.
+/// @pre The containers of the last agent process are known.
+void collect_garbage_now(containerizer_ptr self);
+
 caf::typed_response_promise<caf::ok_atom>
 restore_retained_volume(containerizer_ptr self, const volume_restore& what);
 

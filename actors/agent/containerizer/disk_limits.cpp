@@ -5,7 +5,9 @@
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/disk_cleanup.hpp"
 #include "actors/agent/containerizer/disk_jobs.hpp"
+#include "actors/agent/disks/retained_scan.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
+#include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
 
@@ -120,17 +122,48 @@ void carry_out(containerizer_ptr self, const disk_orders& orders) {
   }
   if (!garbage.sandboxes.empty())
     self->send(self->state.keepers.janitor, std::move(garbage));
+  if (orders.collects_sandboxes && self->state.is_recovered)
+    collect_garbage_now(self);
+}
+
+/// Old sandboxes go from the headroom on. They must get their turn first, or a
+/// busy agent's logs would stop a database.
+bool is_past_headroom(double used, double headroom) {
+  return used >= 1 - headroom + std::min(0.01, headroom / 10);
 }
 
 disk_pressure read_pressure(sandbox_files& files,
                             const std::filesystem::path& root,
                             double headroom) {
-  // Old sandboxes go from the headroom on. They must get their turn first, or a
-  // busy agent's logs would stop a database.
-  if (files.disk_used(root) < 1 - headroom + std::min(0.01, headroom / 10))
+  auto used = files.disk_used(root);
+  if (!is_past_headroom(used, headroom))
     return disk_pressure::none;
-  return !labelled_volumes(root).empty() ? disk_pressure::evicting
-                                         : disk_pressure::full;
+  return used >= 1 - headroom / 2 && !labelled_volumes(root).empty()
+           ? disk_pressure::needs_purge
+           : disk_pressure::full;
+}
+
+/// See disk_scan::scratch_limit. Stopping a task that holds under 1 % of the
+/// disk would free nothing of note.
+uint64_t read_scratch_limit(sandbox_files& files,
+                            const std::filesystem::path& sandboxes,
+                            double headroom) {
+  if (!is_past_headroom(files.disk_used(sandboxes), headroom))
+    return 0;
+  std::error_code code;
+  auto space = std::filesystem::space(sandboxes, code);
+  return code ? 0 : space.capacity / 100;
+}
+
+status no_room_for_new_work() {
+  return fail(errc::limit_reached,
+              "the agent's disk is nearly full; free space there, or delete "
+              "old data with `agora volume retained` and `agora volume purge`");
+}
+
+std::filesystem::path root_of_disk(containerizer_ptr self,
+                                   const std::filesystem::path& link) {
+  return link.empty() ? volume_root(self->state.options.work_dir) : link;
 }
 
 /// Ends the locking phase of a container whose volumes have been measured.
@@ -138,7 +171,7 @@ void admit_volumes(containerizer_ptr self, const container_id& id,
                    const std::vector<scanned_directory>& measured) {
   auto* which = find_container(self, id);
   for (const auto& one : measured) {
-    if (which == nullptr || !self->state.disk_policy.judge_excess(one))
+    if (which == nullptr || !exceeds_limit(one))
       continue;
     if (one.limited_from != disk_pressure::none)
       return cannot_start(self, id,
@@ -179,11 +212,15 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
   on_scan_thread(
     self, link,
     [wanted = state.disk_policy.plan_scan(disk_users_of(self), link),
-     root = link.empty() ? volume_root(state.options.work_dir) : link,
+     root = root_of_disk(self, link),
+     sandboxes = sandbox_root(state.options.work_dir),
      files = state.options.files, headroom = state.options.gc.disk_headroom](
       container_host& host) -> result<disk_scan> {
       auto scan = wanted;
-      set_pressure(scan, read_pressure(*files, root, headroom));
+      set_pressure(scan, read_pressure(*files, root, headroom),
+                   scan.places.disk.empty()
+                     ? read_scratch_limit(*files, sandboxes, headroom)
+                     : 0);
       return host.meter()->measure(std::move(scan));
     },
     [self, link, begun = self->clock().now()](result<disk_scan> measured) {
@@ -207,11 +244,37 @@ void scan_disk_after(containerizer_ptr self, const std::filesystem::path& link,
     }});
 }
 
+/// Takes the place of scan_disk() on an agent without a meter, whose retained
+/// volumes could otherwise never be purged.
+void watch_retained(containerizer_ptr self, const std::filesystem::path& link) {
+  on_thread(
+    self, disk_chore(link, "scan").lane(self),
+    [wanted = self->state.disk_policy.plan_scan({}, link),
+     root = root_of_disk(self, link)]() -> result<disk_scan> {
+      return scan_retained(wanted, root);
+    },
+    [self, link](result<disk_scan> measured) {
+      constexpr std::chrono::seconds listing_interval{5};
+      if (measured)
+        finish_scan(self, *measured);
+      self->delayed_send(self, listing_interval,
+                         actor_continuation{[self, link] {
+                           watch_retained(self, link);
+                         }});
+    });
+}
+
 } // namespace
 
 void watch_disks(containerizer_ptr self) {
-  if (meter_of(self) == nullptr)
-    return;
+  if (meter_of(self) == nullptr) {
+    // A simulated agent has no disks.
+    if (self->state.options.disks == nullptr)
+      return;
+    for (const auto& entry : self->state.disks)
+      watch_retained(self, entry.first);
+    return watch_retained(self, {});
+  }
   for (const auto& entry : self->state.disks)
     scan_disk(self, entry.first); // At once, so that the first report has it.
   scan_disk_after(self, {}, {});
@@ -240,11 +303,16 @@ void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
     return phase_done(self, id);
   auto volumes = std::make_shared<std::vector<scanned_directory>>(
     self->state.disk_policy.plan_start(which->what));
-  if (volumes->empty())
+  auto existing = self->state.disk_policy.volumes_without_room(which->what);
+  if (volumes->empty() && existing.empty())
     return phase_done(self, id);
   try_slow_work(
     self, job_for_volumes(self, links_of(self, which->what.volumes)),
-    [volumes, host = self->state.options.host] {
+    [volumes, existing, host = self->state.options.host] {
+      for (const auto& directory : existing)
+        if (std::error_code ignored;
+            !std::filesystem::exists(directory, ignored))
+          return no_room_for_new_work();
       for (auto& one : *volumes)
         one.used = host->meter()->bytes_in(one.directory);
       return status{};
@@ -256,12 +324,9 @@ void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
     });
 }
 
-double eviction_limit(containerizer_ptr self,
-                      const std::filesystem::path& link) {
-  auto headroom = self->state.options.gc.disk_headroom;
-  return meter_of(self) != nullptr
-           ? self->state.disk_policy.eviction_limit(link, headroom)
-           : 1 - headroom;
+status check_disk_room(containerizer_ptr self, const container_start& what) {
+  return self->state.disk_policy.lacks_room(what) ? no_room_for_new_work()
+                                                  : status{};
 }
 
 } // namespace agora

@@ -11,6 +11,7 @@ namespace agora {
 
 /// From now on, scans the sandboxes and volumes of isolated containers, and
 /// kills those over their limit. It reports unrequested disk to the agent.
+/// An agent without a meter reports only its retained volumes.
 void watch_disks(containerizer_ptr self);
 
 /// Kills the containers, and deletes the files, that the master has chosen.
@@ -20,10 +21,9 @@ void reclaim_disk(containerizer_ptr self, const session::UnrequestedDisk& what);
 /// measures the volumes, which could otherwise grow with each start.
 void find_overfull_volumes(containerizer_ptr self, const container_id& id);
 
-/// How full a disk may get before its retained volumes are evicted.
-/// @param link Of a mount or path disk; empty for the root disk.
-double eviction_limit(containerizer_ptr self,
-                      const std::filesystem::path& link);
+/// Fails if the container has no volume, and the root disk has no room for new
+/// work.
+status check_disk_room(containerizer_ptr self, const container_start& what);
 
 /// Counts the sandbox of an ended container against its quota, if it has one.
 void count_sandbox(containerizer_ptr self, const container_start& ended);

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/disks
-  SOURCES disk_planner.cpp
+  SOURCES disk_planner.cpp retained_scan.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_container)
 
 # Apart, so that frameworks' tests need not link the file systems' libraries.

@@ -12,7 +12,7 @@
 
 namespace agora {
 
-/// Less than this is not reported alone, so that a tenant whose volumes fill
+/// Less than this does not count alone, so that a tenant whose volumes fill
 /// its quota can still run tasks that write a few lines.
 inline constexpr uint64_t uncounted_disk_bytes = uint64_t{1} << 20;
 
@@ -63,8 +63,9 @@ enum class disk_pressure {
   none,
   /// No more than its headroom is free.
   full,
-  /// It also has retained volumes, which would be evicted next.
-  evicting,
+  /// Half of the headroom is used too, and the disk has retained volumes. Only
+  /// a command deletes those, so the disk takes no new work.
+  needs_purge,
 };
 
 /// A container's sandbox or volume, whose size a scan checks.
@@ -101,6 +102,9 @@ struct disk_scan {
   std::vector<idle_place> idle = {};
   /// See set_pressure().
   disk_pressure pressure = disk_pressure::none;
+  /// The bytes beyond which a container without `disk` may be stopped; 0 while
+  /// the disk of the sandboxes has room.
+  uint64_t scratch_limit = 0;
 };
 
 /// Measures what takes up disk, and decides nothing. From any thread; a disk

@@ -31,6 +31,23 @@ bool has_disk_limit(const disk_users::user& user) {
   return user.phase == container_phase::running && user.is_isolated;
 }
 
+/// Whether it is the sandbox of a container without `disk`.
+bool is_scratch(const scanned_directory& directory) {
+  return directory.volume.empty() && directory.limit == 0;
+}
+
+/// The bytes beyond its request that count only because the disk is full.
+uint64_t excess_under_pressure(const scanned_directory& directory,
+                               uint64_t scratch_limit) {
+  if (is_scratch(directory))
+    return scratch_limit > 0 && directory.used > scratch_limit ? directory.used
+                                                               : 0;
+  return directory.limited_from != disk_pressure::none
+             && exceeds_limit(directory)
+           ? directory.used - directory.limit
+           : 0;
+}
+
 void add_shared_files(const std::vector<scanned_directory*>& pod,
                       uint64_t bytes) {
   if (!pod.front()->config->confinement.has_disk_role()) {
@@ -64,6 +81,10 @@ std::string_view role_at_depth(std::string_view role, int depth) {
 } // namespace
 
 std::string describe_excess(const scanned_directory& one) {
+  if (is_scratch(one))
+    return "it requests no disk and uses " + mebibytes(one.used)
+           + ", and the agent's disk is nearly full; give it a `disk`, or "
+             "write less outside of its volumes";
   auto sizes = mebibytes(one.limit) + ", with " + mebibytes(one.used);
   if (one.volume.empty())
     return "it exceeded its disk limit of " + sizes;
@@ -75,11 +96,18 @@ std::string describe_excess(const scanned_directory& one) {
                 "free space on that disk, or run `agora volume move`");
 }
 
-void set_pressure(disk_scan& scan, disk_pressure pressure) {
+void set_pressure(disk_scan& scan, disk_pressure pressure,
+                  uint64_t scratch_limit) {
   scan.pressure = pressure;
-  std::erase_if(scan.directories, [&](const scanned_directory& one) {
-    return one.limited_from > pressure;
+  scan.scratch_limit = scratch_limit;
+  std::erase_if(scan.directories, [&](const scanned_directory& directory) {
+    return directory.limited_from > pressure
+           || (is_scratch(directory) && scratch_limit == 0
+               && !directory.config->confinement.has_disk_role());
   });
+  for (const auto& directory : scan.directories)
+    if (directory.volume.empty() && !directory.config->group.empty())
+      scan.shared_bytes[directory.config->group] = 0;
 }
 
 void trim_fairly(session::UnrequestedDisk& report, int limit) {
@@ -125,7 +153,7 @@ std::vector<scanned_directory> limited_volumes(const fs::path& work_dir,
     // The size of a named volume is often a default that nobody has chosen.
     if (least_mib == 0)
       all.back().limited_from = is_for_named_volume(tag)
-                                  ? disk_pressure::evicting
+                                  ? disk_pressure::needs_purge
                                   : disk_pressure::full;
   };
   for (const auto& tag : what.volumes)
@@ -179,8 +207,7 @@ disk_scan disk_planner::plan_scan(const disk_users& users,
     if (!has_disk_limit(user))
       continue;
     const auto& config = user.what.config;
-    if (disk.empty()
-        && (config->resources.disk > 0 || config->confinement.has_disk_role()))
+    if (disk.empty())
       scan.directories.push_back(
         {id, config, user.what.sandbox, {}, config->resources.disk});
     for (auto& volume : limited_volumes(work_dir_, user.what))
@@ -190,8 +217,6 @@ disk_scan disk_planner::plan_scan(const disk_users& users,
         scan.directories.push_back(std::move(volume));
   }
   for (const auto& one : scan.directories) {
-    if (one.volume.empty() && !one.config->group.empty())
-      scan.shared_bytes[one.config->group] = 0;
     if (!one.config->confinement.has_disk_role())
       continue;
     const auto& user = users.containers.at(one.container);
@@ -200,6 +225,11 @@ disk_scan disk_planner::plan_scan(const disk_users& users,
     if (user.phase == container_phase::running)
       scan.watched.emplace_back(one.container, one.directory);
   }
+  if (disk.empty() && stopped_
+      && std::ranges::count(scan.directories, stopped_->container,
+                            &scanned_directory::container)
+           == 0)
+    scan.directories.push_back(*stopped_);
   return scan;
 }
 
@@ -213,14 +243,12 @@ disk_orders disk_planner::judge(const disk_users& users, disk_scan& measured) {
   disk_orders orders;
   auto& disk = disks_[measured.places.disk]
     = {{}, measured.leftovers, {}, measured.pressure};
-  if (measured.pressure == disk_pressure::none)
-    overfilled_.erase(measured.places.disk);
   for (const auto& one : measured.directories) {
     if (!users.containers.contains(one.container))
       continue;
-    if (judge_excess(one))
+    if (one.limited_from == disk_pressure::none && exceeds_limit(one))
       orders.kills.push_back({one.container, describe_excess(one)});
-    if (one.limit == 0 && one.volume.empty()
+    if (is_scratch(one) && one.config->confinement.has_disk_role()
         && one.used >= uncounted_disk_bytes) {
       auto& use = *disk.running.add_uses();
       use.set_role(one.config->confinement.disk_role());
@@ -228,6 +256,7 @@ disk_orders disk_planner::judge(const disk_users& users, disk_scan& measured) {
       use.set_bytes(one.used);
     }
   }
+  relieve(users, measured, orders);
   for (const auto& place : measured.idle) {
     if (!place.overfilled_by.empty())
       kill_overfilling_pod(users, place.overfilled_by, orders);
@@ -239,12 +268,23 @@ disk_orders disk_planner::judge(const disk_users& users, disk_scan& measured) {
   return orders;
 }
 
-bool disk_planner::judge_excess(const scanned_directory& one) {
-  if (one.limit == 0 || one.used <= one.limit)
-    return false;
-  if (one.limited_from != disk_pressure::none)
-    overfilled_.insert(disk_link_of(one.directory));
-  return true;
+void disk_planner::relieve(const disk_users& users, const disk_scan& measured,
+                           disk_orders& orders) {
+  if (measured.places.disk.empty() && measured.scratch_limit == 0)
+    stopped_.reset();
+  auto excess = [&](const scanned_directory& directory) {
+    return excess_under_pressure(directory, measured.scratch_limit);
+  };
+  auto furthest = std::ranges::max_element(measured.directories, {}, excess);
+  if (furthest == measured.directories.end() || excess(*furthest) == 0)
+    return;
+  if (is_scratch(*furthest))
+    stopped_ = *furthest;
+  if (auto user = users.containers.find(furthest->container);
+      user != users.containers.end() && has_disk_limit(user->second))
+    orders.kills.push_back({furthest->container, describe_excess(*furthest)});
+  else
+    orders.collects_sandboxes = is_scratch(*furthest);
 }
 
 disk_pressure disk_planner::pressure_of(const fs::path& disk) const {
@@ -261,11 +301,20 @@ disk_planner::plan_start(const container_start& what) const {
   return volumes;
 }
 
-double disk_planner::eviction_limit(const fs::path& disk,
-                                    double headroom) const {
-  if (pressure_of(disk) == disk_pressure::none)
-    return std::numeric_limits<double>::infinity();
-  return 1 - (overfilled_.contains(disk) ? headroom / 2 : headroom);
+bool disk_planner::lacks_room(const container_start& what) const {
+  return pressure_of({}) == disk_pressure::needs_purge && what.config
+         && what.volumes.empty() && !what.config->volume_work
+         && what.parent.empty() && !what.shares_sandbox;
+}
+
+std::vector<fs::path>
+disk_planner::volumes_without_room(const container_start& what) const {
+  std::vector<fs::path> directories;
+  for (const auto& tag : what.volumes)
+    if (auto directory = volume_directory(work_dir_, tag);
+        pressure_of(disk_link_of(directory)) == disk_pressure::needs_purge)
+      directories.push_back(std::move(directory));
+  return directories;
 }
 
 session::UnrequestedDisk disk_planner::report() const {
@@ -277,7 +326,7 @@ session::UnrequestedDisk disk_planner::report() const {
       for (const auto& [path, one] : *uses)
         if (is_small_sandbox(one))
           small[one.role()] += one.bytes();
-        else if (one.bytes() >= uncounted_disk_bytes)
+        else if (one.has_retained() || one.bytes() >= uncounted_disk_bytes)
           *report.add_uses() = one;
     for (const auto& [role, bytes] : small) {
       if (bytes < uncounted_sandboxes_bytes)

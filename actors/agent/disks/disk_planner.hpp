@@ -37,6 +37,8 @@ struct disk_orders {
   /// At most one for each disk.
   std::vector<idle_place_scan> truncations;
   leftover_map removals;
+  /// The files of a stopped container still fill the disk.
+  bool collects_sandboxes = false;
 };
 
 /// Decides what is measured, killed, truncated, removed and reported. It does
@@ -65,8 +67,8 @@ public:
   /// that run.
   /// - A tenant's container counts while it fetches, since a download could
   ///   fill the disk for hours before its task runs.
-  /// - A sandbox without `disk` counts only under a quota, which it would
-  ///   otherwise escape. So do deleted files; other tasks keep Mesos' rule.
+  /// - A sandbox without `disk` counts only on a full disk, and under a quota,
+  ///   which it would otherwise escape. Deleted files count only under a quota.
   /// - A mount disk is its own limit, and may be too large to scan.
   /// - An overfull volume is left out while it is mounted read-only, so that
   ///   its task lives to copy the data out. The fetcher could still write it.
@@ -78,6 +80,9 @@ public:
   /// Kills the containers that are over a limit, and remembers the rest of the
   /// scan. `users` are those of now, since a scan may take long. It adds the
   /// shared files to the sandboxes in `measured`.
+  /// - On a full disk, it kills only the container that is furthest beyond its
+  ///   request, since that may free enough. Its sandbox competes until it has
+  ///   been removed, or the next scan would kill another one for those files.
   /// - Without a quota, a pod's shared files count for each of its containers.
   ///   Under a quota they count once, or the tenant would pay several times:
   ///   they fill what the containers leave of their requests, and one container
@@ -90,20 +95,19 @@ public:
   /// otherwise add to a volume beyond its size, until the next scan.
   std::vector<scanned_directory> plan_start(const container_start& what) const;
 
-  /// Whether a measured directory is over its limit, so that its container must
-  /// not run. The eviction_limit() of its disk depends on that.
-  bool judge_excess(const scanned_directory& one);
+  /// Whether a container without volumes must not start, because the root disk
+  /// needs a purge. What serves a running container or a volume always starts.
+  bool lacks_room(const container_start& what) const;
 
-  /// The fraction of a disk from which retained volumes are evicted. One app's
-  /// excess must not cost another its data. So nothing goes until a scan has
-  /// judged the full disk, and if an app was stopped for it, not until half of
-  /// the headroom is used too.
-  double eviction_limit(const std::filesystem::path& disk,
-                        double headroom) const;
+  /// The directories of the container's volumes whose disks need a purge. The
+  /// container starts only if they exist: an app can always reach its data.
+  std::vector<std::filesystem::path>
+  volumes_without_room(const container_start& what) const;
 
   /// The unrequested disk that the last scans have found.
   /// - Uses below uncounted_disk_bytes are left out. But a role's small
   ///   sandboxes add up to one use, or many short tasks would escape the quota.
+  ///   Each retained volume is reported, so that it can be purged.
   /// - Beyond report_limit tenants take turns, so that none can hide another's
   ///   uses, or its own large ones, behind many small ones.
   session::UnrequestedDisk report() const;
@@ -126,18 +130,26 @@ private:
 
   disk_pressure pressure_of(const std::filesystem::path& disk) const;
 
+  void relieve(const disk_users& users, const disk_scan& measured,
+               disk_orders& orders);
+
   idle_place_scan plan_places(const disk_users& users,
                               const std::filesystem::path& disk) const;
 
   std::filesystem::path work_dir_;
   std::map<std::filesystem::path, scanned_disk> disks_;
-  /// The full disks on which a volume has been found beyond its size.
-  std::set<std::filesystem::path> overfilled_;
+  /// The last sandbox whose container was killed because the disk is full.
+  std::optional<scanned_directory> stopped_;
 };
 
-/// Completes a planned scan, and drops the volumes that are not limited at this
-/// pressure. Measuring them every few seconds would be wasted.
-void set_pressure(disk_scan& scan, disk_pressure pressure);
+/// Completes a planned scan, and drops the directories that are not limited at
+/// this pressure. Measuring them every few seconds would be wasted.
+void set_pressure(disk_scan& scan, disk_pressure pressure,
+                  uint64_t scratch_limit);
+
+inline bool exceeds_limit(const scanned_directory& measured) {
+  return measured.limit > 0 && measured.used > measured.limit;
+}
 
 /// For the status of a task whose directory is over its limit.
 std::string describe_excess(const scanned_directory& one);

@@ -3,9 +3,9 @@
 #include "actors/agent/disks/linux_disk_meter.hpp"
 
 #include "actors/agent/disks/deleted_files.hpp"
+#include "actors/agent/disks/retained_scan.hpp"
 #include "actors/agent/disks/unkept_data.hpp"
 #include "actors/agent/disks/watched_directories.hpp"
-#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/directories.hpp"
@@ -139,13 +139,7 @@ private:
       measure_in_turn(known);
       measure_added(known);
     }
-    for (const auto& volume :
-         labelled_volumes(disk.empty() ? volume_root(work_dir_) : disk)) {
-      auto& one = known[volume.path];
-      one.set_role(volume.role);
-      one.set_retained(volume.path.filename());
-      one.set_volume(volume.is_replaced ? "" : volume.id);
-    }
+    add_retained_volumes(disk.empty() ? volume_root(work_dir_) : disk, known);
     for (auto& [path, one] : known)
       if (!one.has_bytes())
         one.set_bytes(disk_usage(path));

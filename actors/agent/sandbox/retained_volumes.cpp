@@ -10,6 +10,7 @@
 #include "runtime/contract/restore_states.hpp"
 
 #include <charconv>
+#include <cstring>
 #include <map>
 
 namespace agora {
@@ -63,7 +64,7 @@ retained_by_time all_retained(const std::filesystem::path& root) {
     else if (name.starts_with(staging_prefix))
       open.push_back(name.substr(std::string_view{staging_prefix}.size()));
   // An open restore may still return to the data that it has replaced, so
-  // neither time, nor a full disk, nor a quota may delete that.
+  // neither an expiry nor a purge may delete that.
   for (const auto& transfer : open)
     std::erase_if(all, [&](const auto& one) {
       return one.second.filename().native().find("." + replaced_owner(transfer))
@@ -76,18 +77,28 @@ std::filesystem::path label_path(const std::filesystem::path& retained) {
   return retained.parent_path() / ("label." + retained.filename().string());
 }
 
-/// Whether nothing needs the space of a mount or path disk. One volume may well
-/// fill such a disk, and must still be retained.
-bool is_idle_disk(const std::filesystem::path& root) {
-  if (!is_disk_link(root))
-    return false;
-  std::error_code code;
-  for (std::filesystem::directory_iterator at{root, code};
-       !code && at != std::filesystem::directory_iterator{}; at.increment(code))
-    if (!at->path().filename().native().starts_with('.')
-        && !std::filesystem::is_empty(at->path(), code))
-      return false;
-  return true;
+/// For data without a label, which must still be listed so that it can be
+/// purged.
+std::string role_of_directory(const std::filesystem::path& directory) {
+  auto role
+    = directory.filename().string().substr(std::strlen(retained_prefix));
+  const auto slash = path_element("/");
+  for (auto at = role.find(slash); at != std::string::npos;
+       at = role.find(slash, at))
+    role.replace(at, slash.size(), "/");
+  return role;
+}
+
+void expire_volumes(const volumes_purge& what) {
+  for (const auto& [since, path] : all_retained(what.root)) {
+    if (!what.is_expired(since))
+      break;
+    // Through the trash, so that a restore gets all of the data or none.
+    if (auto err = discard_retained(path))
+      logfmt::warn("retained volume not deleted reason={}", describe(err));
+    else
+      logfmt::info("retained volume expired path={}", path.string());
+  }
 }
 
 /// @param former_id If not empty, the id under which the data was retained.
@@ -147,8 +158,10 @@ labelled_volumes(const std::filesystem::path& root) {
     auto label
       = std::filesystem::read_symlink(label_path(path), ignored).string();
     auto space = label.find(' ');
-    if (space == std::string::npos)
+    if (space == std::string::npos) {
+      all.push_back({path, role_of_directory(path.parent_path()), {}});
       continue;
+    }
     auto role = label.substr(0, space);
     auto id = label.substr(space + 1);
     all.push_back(
@@ -168,7 +181,7 @@ status discard_retained(const std::filesystem::path& path) {
 }
 
 status restore_volume(const volume_restore& what) {
-  // Otherwise the data would stay retained, and expire when its disk returns.
+  // Otherwise the data would stay retained when its disk returns.
   if (auto err = check_disk_of(what.directory);
       err && code_of(err) != errc::not_found)
     return err;
@@ -197,35 +210,11 @@ status reclaim_volume(const std::filesystem::path& directory,
   return take_back(directory, framework.filename());
 }
 
-size_t expire_volumes(sandbox_files& files, const volumes_purge& what) {
-  size_t deleted = 0;
-  for (const auto& [since, path] : all_retained(what.root)) {
-    auto is_early = !what.is_expired(since);
-    if (is_early
-        && (files.disk_used(what.root) < what.disk_limit
-            || is_idle_disk(what.root)))
-      break;
-    // Through the trash, so that a restore gets all of the data or none.
-    auto err = discard_retained(path);
-    if (!err)
-      err = purge_volumes(what.root);
-    if (err) {
-      logfmt::warn("retained volume not deleted reason={}", describe(err));
-      continue;
-    }
-    ++deleted;
-    logfmt::log(is_early ? spdlog::level::warn : spdlog::level::info,
-                "retained volume deleted path={} for_disk_space={}",
-                path.string(), is_early);
-  }
-  return deleted;
-}
-
-void collect_volumes(sandbox_files& files, const volumes_purge& what) {
+void collect_volumes(const volumes_purge& what) {
   if (is_disk_link(what.root) && check_disk_link(what.root))
     return;
   if (what.is_expired)
-    expire_volumes(files, what);
+    expire_volumes(what);
   if (auto err = purge_volumes(what.root))
     logfmt::warn("destroyed volume not deleted reason={}", describe(err));
 }

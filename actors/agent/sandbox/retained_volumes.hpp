@@ -9,7 +9,7 @@ namespace agora {
 // The data of a retained volume is in `volumes/.retained.ROLE/TIME.NAME`, which
 // only the agent's user can enter. The name holds all that a restore needs, so
 // each change is one rename: it survives a crash, and can be repeated. For
-// quota, the link `label.TIME.NAME` beside it has "ROLE ID" in full.
+// listings, the link `label.TIME.NAME` beside it has "ROLE ID" in full.
 
 struct labelled_volume {
   std::filesystem::path path;
@@ -19,7 +19,8 @@ struct labelled_volume {
   bool is_replaced = false;
 };
 
-/// The retained volumes of one disk that have a label. Blocks.
+/// The retained volumes of one disk. One that lacks its label has no id.
+/// Blocks.
 std::vector<labelled_volume>
 labelled_volumes(const std::filesystem::path& root);
 
@@ -54,11 +55,8 @@ status restore_volume(const volume_restore& what);
 status reclaim_volume(const std::filesystem::path& directory,
                       const std::filesystem::path& sandbox);
 
-/// Deletes the retained volumes that are due, and logs each. Blocks.
-/// @returns how many were deleted.
-size_t expire_volumes(sandbox_files& files, const volumes_purge& what);
-
-/// Expires the volumes of one disk, and empties its trash. Blocks.
-void collect_volumes(sandbox_files& files, const volumes_purge& what);
+/// Deletes the retained volumes of one disk that are due, and empties its
+/// trash. Blocks.
+void collect_volumes(const volumes_purge& what);
 
 } // namespace agora

@@ -2,10 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/sandbox_collection.hpp"
 
-#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_gc_policy.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
-#include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/process/shim/shim_record.hpp"
 
@@ -53,15 +51,9 @@ size_t collect_sandboxes_offline(const std::filesystem::path& work_dir,
   // Not by age: a task that ended while no agent ran still has an old sandbox.
   auto for_space = settings;
   for_space.age = std::chrono::years{100};
-  auto removed = remove_sandboxes(
+  return remove_sandboxes(
     *files, sandboxes_to_remove(std::move(*inventory), in_use, for_space,
                                 std::chrono::system_clock::now()));
-  auto never = [](wall_time) {
-    return false;
-  };
-  return removed > 0 ? removed
-                     : expire_volumes(*files, {volume_root(work_dir), never,
-                                               1.0 - settings.disk_headroom});
 }
 
 } // namespace agora

@@ -15,9 +15,8 @@ namespace agora {
 size_t remove_sandboxes(sandbox_files& files, const sandbox_remove& plan);
 
 /// Collects sandboxes for an agent that cannot open its store because the disk
-/// is full. The shims' records tell which tasks still run. If no sandbox can
-/// go, retained volumes do.
-/// @returns how many of either were removed.
+/// is full. The shims' records tell which tasks still run.
+/// @returns how many were removed.
 size_t collect_sandboxes_offline(const std::filesystem::path& work_dir,
                                  const sandbox_gc_settings& settings);
 

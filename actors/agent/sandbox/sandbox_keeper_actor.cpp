@@ -50,8 +50,8 @@ sandbox_keeper_actor::behavior_type sandbox_keeper(
     [](const volume_restore& what) -> caf::result<caf::ok_atom> {
       return answer(restore_volume(what));
     },
-    [self](const volumes_purge& what) {
-collect_volumes(*self->state.files, what);
+    [](const volumes_purge& what) {
+      collect_volumes(what);
     },
     [self](const sandbox_remove& what) {
       remove_sandboxes(*self->state.files, what);

@@ -3,7 +3,6 @@
 #include "actors/agent/transfer/transfer_worker.hpp"
 
 #include "actors/agent/sandbox/data_marks.hpp"
-#include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -23,7 +22,9 @@ using cluster::Transfer;
 using namespace std::chrono_literals;
 
 status full_target() {
-  return fail(errc::store_full, "the target's disk is full");
+  return fail(errc::store_full,
+              "the target's disk is full; `agora volume retained` lists old "
+              "data that `agora volume purge` can delete");
 }
 
 /// A copy must not take the last room from the agent's checkpoints and from
@@ -33,18 +34,6 @@ status check_room_for_copy(const std::filesystem::path& directory) {
   auto space = std::filesystem::space(directory, code);
   auto reserve = std::min(space.capacity / 50, uintmax_t{256} << 20);
   return code || space.available >= reserve ? status{} : full_target();
-}
-
-/// A volume that returns may find its disk filled by the copy that it left.
-/// @returns whether there was one.
-bool discard_old_copies(const volume_remove& volume) {
-  auto root = volume.directory.parent_path().parent_path();
-  auto has_discarded = false;
-  for (const auto& old : labelled_volumes(root))
-    if (old.role == volume.role && old.id == volume.id)
-      has_discarded |= !discard_retained(old.path);
-  static_cast<void>(purge_volumes(root));
-  return has_discarded;
 }
 
 status undo_switch(const Transfer& transfer, const volume_switch& volume) {
@@ -149,8 +138,6 @@ status transfer_worker::work_on(transfer_job& job,
                ? volume.revive(transfer.revives(), is_early)
              : transfer.restores() ? make_blank_volume(volume.staged)
                                    : copy(job, volume);
-  if (err == errc::store_full && discard_old_copies(volume.live))
-    err = copy(job, volume);
   if (err)
     return err;
   // The app must not wait for the earlier passes to reach the disk.

@@ -47,6 +47,11 @@ public:
                                      found);
   }
 
+  /// Its data, if any, stays on the agents.
+  void forget_deleted(const deleted_table::key& name) const {
+    table().deleted.erase(name);
+  }
+
   /// Ends the delay of a service's launches.
   void reset_delay(const std::string& id) const;
 

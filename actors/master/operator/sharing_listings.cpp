@@ -151,7 +151,7 @@ void tool_listings::roles(const session::GetRoles& query,
       all.try_emplace(std::string{above});
   }
   if (leading_ != nullptr)
-    for (const auto& [role, bytes] : leading_->disk_quota.sums())
+    for (const auto& [role, bytes] : leading_->disk_quota.sums(state_))
       if (auto known = all.find(role); known != all.end())
         known->second.set_unrequested_disk(static_cast<double>(bytes >> 20U));
   list_page page{out, query.page(), query.page().after(), settings_};

@@ -9,7 +9,7 @@
 
 namespace agora {
 
-// Operators' requests about weights, quota and the retained volumes of tenants.
+// Operators' requests about weights, quota and retained volumes.
 
 namespace {
 
@@ -104,7 +104,7 @@ status role_handler::purge_retained(const operator_call& call) {
   if (!away.empty())
     return fail(errc::conflict,
                 "only volumes on connected agents were purged; those on " + away
-                  + " count until it returns, or until `agora gone`");
+                  + " stay until it returns, or until `agora gone`");
   call.answer().mutable_done();
   return {};
 }

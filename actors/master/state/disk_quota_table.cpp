@@ -36,23 +36,35 @@ int64_t disk_milli(uint64_t bytes) {
 /// A review walks over all agents.
 constexpr std::chrono::seconds disk_review_interval{1};
 
+/// A tenant whose volumes fill its quota may still delete a tiny one.
+constexpr uint64_t uncounted_retained_bytes = uint64_t{1} << 20;
+
+bool is_valid_use(const agent_record& agent, const disk_use& use) {
+  return agent.state != cluster::AGENT_GONE && !check_role_path(use.role());
+}
+
+/// A volume that is being restored is a reservation again.
+bool is_retained(const agent_record& agent, const disk_use& use) {
+  return use.has_retained() && is_valid_use(agent, use)
+         && std::ranges::none_of(volumes_of(agent.total),
+                                 [&](const resource_tag& tag) {
+                                   return tag.role() == use.role()
+                                          && tag.volume()->id == use.volume();
+                                 });
+}
+
 bool counts_against_quota(const cluster_state& state, const agent_record& agent,
                           const disk_use& use) {
-  if (agent.state == cluster::AGENT_GONE || check_role_path(use.role())
-      || tenant_of(state, use.role()).empty()
+  if (!is_valid_use(agent, use) || tenant_of(state, use.role()).empty()
       || effective_policy(state, use.role()).bursting())
     return false;
   if (use.has_container())
     return std::ranges::any_of(agent.usage, [&](const agent_usage& part) {
       return part.role == use.role();
     });
-  // A volume that is being restored counts as a reservation.
   return !use.has_retained()
-         || std::ranges::none_of(volumes_of(agent.total),
-                                 [&](const resource_tag& tag) {
-                                   return tag.role() == use.role()
-                                          && tag.volume()->id == use.volume();
-                                 });
+         || (use.bytes() >= uncounted_retained_bytes
+             && is_retained(agent, use));
 }
 
 template <class Predicate>
@@ -145,7 +157,7 @@ disk_quota_table::take_entry(const cluster_state& state,
   reported.mutable_agent_id()->set_value(agent.text());
   std::string bytes;
   for (const auto& use : reports_[agent].disk.uses()) {
-    if (!use.has_retained() || !counts_against_quota(state, *record, use)
+    if (!is_retained(*record, use)
         || bytes.size() + use.ByteSizeLong() > logged_bytes_limit)
       continue;
     auto& volume = *reported.add_volumes();
@@ -170,7 +182,8 @@ disk_quota_table::reclaim(const cluster_state& state) {
       auto milli = disk_milli(use.bytes());
       if (const auto* agent = state.find_agent(id);
           agent == nullptr || !counts_against_quota(state, *agent, use)) {
-        use.Clear();
+        if (agent == nullptr || !is_retained(*agent, use))
+          use.Clear();
       } else if (use.has_container()) {
         auto had = std::min(milli, before[{id, use.container()}]);
         all.push_back({disk_rank::granted, &id, &use, had});
@@ -239,8 +252,7 @@ disk_quota_table::retained(const cluster_state& state,
   for (const auto& [id, report] : reports_)
     if (const auto* agent = state.find_agent(id))
       for (const auto& use : report.disk.uses())
-        if (use.has_retained() && is_within_role(use.role(), role)
-            && counts_against_quota(state, *agent, use))
+        if (is_within_role(use.role(), role) && is_retained(*agent, use))
           all.push_back({agent, &use});
   std::ranges::stable_sort(all, [](const auto& lhs, const auto& rhs) {
     return lhs.use->retained() < rhs.use->retained();
@@ -261,6 +273,9 @@ void disk_quota_table::note_purge(const agent_id& agent, session_number session,
 status disk_quota_table::check_volumes(const cluster_state& state,
                                        const volume_request& wanted) const {
   auto all = retained(state, wanted.role.substr(0, wanted.role.find('/')));
+  std::erase_if(all, [&](const retained_volume& volume) {
+    return !counts_against_quota(state, *volume.agent, *volume.use);
+  });
   size_t returning = 0;
   for (const auto& id : wanted.restored) {
     // Of several under one id, a RESTORE takes the newest.
@@ -290,20 +305,24 @@ status disk_quota_table::check_volumes(const cluster_state& state,
       return fail(errc::limit_reached,
                   "the disk quota has no room for a new volume beside "
                     + std::to_string(bytes >> 20U)
-                    + " MiB of retained ones; wait until they expire, or see "
+                    + " MiB of retained ones; see "
                       "`agora volume retained "
                     + std::string{role} + "` and `agora volume purge`");
   }
   return {};
 }
 
-disk_quota_table::bytes_by_role disk_quota_table::sums() const {
+disk_quota_table::bytes_by_role
+disk_quota_table::sums(const cluster_state& state) const {
   bytes_by_role all;
-  for (const auto& [id, report] : reports_)
+  for (const auto& [id, report] : reports_) {
+    const auto* agent = state.find_agent(id);
     for (const auto& use : report.disk.uses())
-      for (std::string_view role = use.role(); !role.empty();
-           role = parent_role(role))
-        all[std::string{role}] += use.bytes();
+      if (agent != nullptr && counts_against_quota(state, *agent, use))
+        for (std::string_view role = use.role(); !role.empty();
+             role = parent_role(role))
+          all[std::string{role}] += use.bytes();
+  }
   return all;
 }
 

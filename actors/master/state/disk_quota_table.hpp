@@ -36,8 +36,8 @@ public:
   std::optional<cluster::Entry> take_entry(const cluster_state& state,
                                            const agent_id& agent);
 
-  /// Each with the roles below it.
-  bytes_by_role sums() const;
+  /// What counts against quota, each role with those below it.
+  bytes_by_role sums(const cluster_state& state) const;
 
   /// Fails if `limits` lower the role's disk so far that something reported
   /// would not fit.
@@ -49,13 +49,13 @@ public:
     const session::UnrequestedDisk::Use* use;
   };
 
-  /// Those that count against quota in `role` and below it, oldest first.
-  /// They count until their agent reports otherwise or is gone.
+  /// Those in `role` and below it, oldest first, whether or not a quota counts
+  /// them. They stay until their agent reports otherwise or is gone.
   std::vector<retained_volume> retained(const cluster_state& state,
                                         std::string_view role) const;
 
   /// Forgets these volumes if the agent has not reported in this session. An
-  /// agent that measures no disks never reports that they have expired.
+  /// agent of 0.24 that measures no disks never reports that they are gone.
   void note_purge(const agent_id& agent, session_number session,
                   const session::UnrequestedDisk& purged);
 

@@ -44,7 +44,7 @@ class PitfallsTest(MoveTest):
         self.agora(*self.move)
         self.assert_same_copies()
 
-    def test_a_volume_returns_to_a_disk_that_its_old_copy_fills(self):
+    def test_a_volume_returns_to_a_full_disk_once_its_old_copy_is_purged(self):
         self.start()
         for node in self.cluster.agents:
             self.mount(self.cluster.directory / node / "volumes", "16M")
@@ -53,6 +53,11 @@ class PitfallsTest(MoveTest):
         (self.data / "big").write_bytes(data)
         self.agora(*self.move)
         eventually(lambda: self.cluster.metric("master/volume_transfers_done"))
+        self.assertIn("`agora volume purge`",
+                      self.spawn("volume", "move", APP).communicate()[0])
+        eventually(lambda: "services" in self.agora("volume", "retained"))
+        self.agora("volume", "purge", "services", "all")
+        eventually(lambda: "services" not in self.agora("volume", "retained"))
         self.agora("volume", "move", APP)
         self.assertTrue((self.data / "big").read_bytes() == data)
 

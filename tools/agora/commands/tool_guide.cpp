@@ -34,6 +34,7 @@ app logs /shop/web --stderr
 app destroy /shop --group
 app deleted
 app restore /shop/db
+app forget /shop/db
 app wipe /shop/db db.3f9a1c
 job run /etl/load --wait
 job deploy -f load.yaml

@@ -199,6 +199,7 @@ routes:
     POST /agora/rebalance/{id}: {name: startRebalance, does: "Stores the plans of an app, a pod or a group, and carries them out", body: MovePlans, 200: MovePlans}
     DELETE /agora/rebalance/{id}: {name: cancelRebalance, does: "Starts no further move of an app, a pod or a group", 200: MovePlans}
     GET /agora/deleted: {name: listDeleted, does: Lists the services that can be restored, 200: {keys: {deleted: [Volumes]}}}
+    DELETE /agora/deleted/{id}: {name: forgetDeleted, does: Forgets the definitions of deleted services, takes: [deletedAt, dryRun], 200: {keys: {deleted: [Volumes]}}}
     POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, force, dryRun, rollbackAfter, embed], 200: Change}
 
   projects:

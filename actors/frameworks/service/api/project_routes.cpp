@@ -47,6 +47,7 @@ subject subject_of(std::string_view action) {
                 "promote_canary", "roll_back_canary", "get_rollback",
                 "restart_service", "get_usage", "resize_app", "list_volumes",
                 "list_moves", "move_instance", "restore_deleted",
+                "forget_deleted",
                 "explain_service", "get_traffic", "list_releases",
                 "get_release", "roll_back_project", "forget_project",
                 "get_console", "get_variables", "set_variables"}))

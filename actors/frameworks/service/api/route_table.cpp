@@ -130,6 +130,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
    operate, {with_body<report_owner>, kit::route_kind::heartbeat}},
   {"POST", "agora/replace/+", "replace_instance", operate, {replace_instance}},
   {"GET", "agora/deleted", "list_deleted", view, {list_deleted}},
+  {"DELETE", "agora/deleted/*", "forget_deleted", operate, {forget_deleted}},
   {"POST", "agora/restore/*", "restore_deleted", operate, {restore_deleted}},
   {"GET", "agora/doctor", "diagnose_services", view, {diagnose_services}},
   {"GET", "agora/doctor/log", "get_recent_log", operate, {get_recent_log}},

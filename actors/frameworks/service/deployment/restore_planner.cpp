@@ -270,18 +270,20 @@ void warn_of_retained_data(const service_table& table,
                            const service_change& change, const App& app,
                            findings& found) {
   auto warn = [&](const DeletedRecord& record, const std::string& options) {
-    found.warn(
-      app.id(),
-      "starts without the data of the deleted " + record.id() + " ("
-        + retained_text(record)
-        + "), which agents retain for a day by default. To use it, run "
-          "`agora app restore "
-        + record.id() + options + "`, after `agora app destroy " + app.id()
-        + " --wait` if this is deployed");
+    found.warn(app.id(),
+               "starts without the data of the deleted " + record.id() + " ("
+                 + retained_text(record)
+                 + "), which stays until `agora volume purge`. To use it, run "
+                   "`agora app restore "
+                 + record.id() + options + "`, after `agora app destroy "
+                 + app.id() + " --wait` if this is deployed");
   };
+  const DeletedRecord* last = nullptr;
   for (const auto& [name, record] : table.deleted.records())
     if (!record.reservations().empty() && name.second == app.id())
-      warn(record, " --deleted-at " + format_time(name.first));
+      last = &record;
+  if (last != nullptr)
+    warn(*last, " --deleted-at " + format_time(last->version()));
   if (!is_resident(app))
     return;
   for (const auto& [id, spec] : change.services)

@@ -90,6 +90,11 @@ void fit_into_scope(Spec& spec, const service_change& change,
 
 void check_removal(const service_change& change, const service_table& table,
                    const std::string& id, findings& found) {
+  // Its data could not be restored without the record of its deletion.
+  found.require(!table.deleted.is_full() || table.reservations_of(id).empty(),
+                "/id",
+                "too many deleted apps with volumes are kept; make room with "
+                "`agora app deleted` and `agora app forget`");
   auto child = table.children.find(id);
   if (change.removes_frameworks || child == table.children.end()
       || table.target_of(id) == nullptr)

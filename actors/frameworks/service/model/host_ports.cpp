@@ -33,9 +33,11 @@ void avoided_agents::note_failure(const App& app, const v1::TaskStatus& update,
   auto is_fixed = [&](const PortDefinition& port) {
     return names_host_port(app, port);
   };
-  if ((update.reason() != v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED
-       && update.reason() != v1::TaskStatus::REASON_CONTAINER_LIMITATION)
-      || std::ranges::none_of(app.port_definitions(), is_fixed))
+  auto is_about_agent
+    = update.reason() == v1::TaskStatus::REASON_CONTAINER_LAUNCH_FAILED
+      || (update.reason() == v1::TaskStatus::REASON_CONTAINER_LIMITATION
+          && std::ranges::any_of(app.port_definitions(), is_fixed));
+  if (!is_about_agent)
     return;
   if (until_.size() == agents_limit)
     until_.erase(std::ranges::min_element(

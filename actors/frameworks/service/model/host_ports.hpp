@@ -20,8 +20,9 @@ namespace agora::service {
 uint32_t live_port(const InstanceRecord& record, const Spec& launched,
                    int index);
 
-/// The agents on which a service with fixed host ports could not run. Another
-/// process may hold the port there, so placement tries other agents first.
+/// The agents on which a service could not start. The disk may be full there,
+/// or another process may hold a fixed port, so placement tries other agents
+/// first.
 class avoided_agents {
 public:
   void note_failure(const App& app, const v1::TaskStatus& update,

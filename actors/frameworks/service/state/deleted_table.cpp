@@ -9,8 +9,8 @@ namespace {
 constexpr size_t deleted_records_limit = 10'000;
 constexpr size_t deleted_bytes_limit = size_t{16} << 20;
 
-/// A record with volumes lasts as long as any agent may retain them. That also
-/// keeps a flood of deleted stateless apps from displacing it.
+/// When a record goes, unless its deletion holds data. Until then, a scheduler
+/// may complete one that lacks its definition.
 timestamp expiry_of(const DeletedRecord& record) {
   constexpr timestamp day = 86'400'000;
   return record.version()
@@ -39,6 +39,8 @@ void deleted_table::merge(const DeletedRecord& part) {
   by_expiry_.erase({expiry_of(record), name});
   record.MergeFrom(part);
   by_expiry_.emplace(expiry_of(record), name);
+  if (record.has_spec() && !record.reservations().empty())
+    with_data_.insert(name);
   stored_bytes_[name] += part.ByteSizeLong();
   bytes_ += part.ByteSizeLong();
 }
@@ -79,14 +81,29 @@ void deleted_table::erase(const key& name) {
     commits_.write(part_key(name, part), std::nullopt);
   bytes_ -= stored_bytes_.extract(name).mapped();
   by_expiry_.erase({expiry_of(erased.mapped()), name});
+  if (with_data_.erase(name) > 0 && !deletion_holds_data(name.first))
+    for (auto at = records_.lower_bound({name.first, {}});
+         at != records_.end() && at->first.first == name.first; ++at)
+      by_expiry_.emplace(expiry_of(at->second), at->first);
+}
+
+bool deleted_table::is_full() const {
+  return records_.size() > deleted_records_limit
+         || bytes_ > deleted_bytes_limit;
+}
+
+bool deleted_table::deletion_holds_data(timestamp version) const {
+  auto first = with_data_.lower_bound({version, {}});
+  return first != with_data_.end() && first->first == version;
 }
 
 void deleted_table::expire(timestamp now) {
   while (!by_expiry_.empty()
-         && (by_expiry_.begin()->first <= now
-             || records_.size() > deleted_records_limit
-             || bytes_ > deleted_bytes_limit))
-    erase(key{by_expiry_.begin()->second});
+         && (by_expiry_.begin()->first <= now || is_full())) {
+    auto name = by_expiry_.extract(by_expiry_.begin()).value().second;
+    if (!deletion_holds_data(name.first))
+      erase(name);
+  }
 }
 
 } // namespace agora::service

@@ -15,7 +15,8 @@
 namespace agora::service {
 
 /// The deleted apps, pods and groups that can be restored. It knows where their
-/// volumes were, but not whether the agents still have the data.
+/// volumes were, but not whether the agents still have the data. So a deletion
+/// that included a volume is kept whole until it is restored or forgotten.
 class deleted_table {
 public:
   /// The version that deleted it, and its id. An id may be there more than
@@ -40,19 +41,26 @@ public:
   /// One that is not there is no error.
   void erase(const key& name);
 
+  /// Whether the deletions with volumes alone exceed the table's limits.
+  bool is_full() const;
+
   /// Oldest first.
   const std::map<key, DeletedRecord>& records() const {
     return records_;
   }
 
 private:
+  bool deletion_holds_data(timestamp version) const;
   void expire(timestamp now);
   void merge(const DeletedRecord& part);
 
   kit::commit_queue& commits_;
   std::map<key, DeletedRecord> records_;
   std::map<key, size_t> stored_bytes_;
+  /// Lacks the records that expire() has spared.
   std::set<std::pair<timestamp, key>> by_expiry_;
+  /// The records that have a definition and volumes.
+  std::set<key> with_data_;
   size_t bytes_ = 0;
 };
 

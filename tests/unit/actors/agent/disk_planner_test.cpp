@@ -81,7 +81,7 @@ struct disk_bench {
 
   disk_scan measure(const std::filesystem::path& disk = {}) {
     auto scan = plan(disk);
-    set_pressure(scan, pressure);
+    set_pressure(scan, pressure, pressure == disk_pressure::none ? 0 : mib);
     for (auto& one : scan.directories)
       one.used = bytes[one.directory];
     for (auto& [pod, size] : scan.shared_bytes)
@@ -198,27 +198,53 @@ TEST_F(DiskPlannerTest, AVolumeIsLimitedOnlyByAQuotaOrAFullDisk) {
   pressure = disk_pressure::full;
   EXPECT_THAT(kills(), ElementsAre(Key("quota"), Key("resident")));
   EXPECT_THAT(planner.plan_start(named), IsEmpty());
-  pressure = disk_pressure::evicting;
-  EXPECT_THAT(kills(),
-              ElementsAre(Key("named"), Key("quota"), Key("resident")));
+  pressure = disk_pressure::needs_purge;
+  bytes[limited_volumes("/w", named).at(0).directory] = 12 * mib;
+  containers.erase("resident");
+  containers.erase("quota");
+  EXPECT_THAT(kills(), ElementsAre(Key("named")));
   EXPECT_EQ(planner.plan_start(named).size(), 1U);
 }
 
-TEST_F(DiskPlannerTest, EvictionWaitsForAScanAndIsLaterAfterAStop) {
-  auto volume = add_volume(add("db", 0));
-  auto limit_at = [&](disk_pressure now) {
-    pressure = now;
-    kills();
-    return planner.eviction_limit({}, 0.5);
-  };
-  EXPECT_GT(planner.eviction_limit({}, 0.5), 1);
-  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.5);
-  bytes[volume] = 11 * mib;
-  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.75);
-  containers.clear();
-  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.75);
-  EXPECT_GT(limit_at(disk_pressure::none), 1);
-  EXPECT_EQ(limit_at(disk_pressure::evicting), 0.5);
+TEST_F(DiskPlannerTest, AFullDiskStopsOnlyWhatIsFurthestBeyondItsRequest) {
+  bytes[add_volume(add("db", 0))] = 15 * mib;
+  add("writer", 0);
+  add("within", 90 * mib);
+  add("tiny", 0);
+  bytes.insert({{"/writer", 9 * mib}, {"/within", 80 * mib}, {"/tiny", mib}});
+  EXPECT_THAT(kills(), IsEmpty());
+  pressure = disk_pressure::full;
+  EXPECT_THAT(kills(),
+              ElementsAre(Pair("writer", testing::HasSubstr("uses 9 MiB"))));
+  EXPECT_THAT(reported(), IsEmpty());
+  // Nobody else pays for the files that it has left.
+  containers.erase("writer");
+  auto scan = measure();
+  auto orders = planner.judge(users(), scan);
+  EXPECT_THAT(orders.kills, IsEmpty());
+  EXPECT_TRUE(orders.collects_sandboxes);
+  bytes.erase("/writer");
+  EXPECT_THAT(kills(), ElementsAre(Key("db")));
+  containers.erase("db");
+  EXPECT_THAT(kills(), IsEmpty());
+}
+
+TEST_F(DiskPlannerTest, ADiskThatNeedsAPurgeTakesNoNewWork) {
+  const auto& web = add("web", 0).what;
+  auto& check = add("check", 0).what;
+  check.parent = web.container;
+  auto& db = add("db", 0);
+  auto volume = add_volume(db);
+  pressure = disk_pressure::full;
+  kills();
+  EXPECT_FALSE(planner.lacks_room(web));
+  EXPECT_THAT(planner.volumes_without_room(db.what), IsEmpty());
+  pressure = disk_pressure::needs_purge;
+  kills();
+  EXPECT_TRUE(planner.lacks_room(web));
+  EXPECT_FALSE(planner.lacks_room(check));
+  EXPECT_FALSE(planner.lacks_room(db.what));
+  EXPECT_THAT(planner.volumes_without_room(db.what), ElementsAre(volume));
 }
 
 TEST_F(DiskPlannerTest, SparesTheReaderOfAnOverfullVolumeButNotItsFetcher) {

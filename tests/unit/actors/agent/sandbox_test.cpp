@@ -61,6 +61,17 @@ TEST(RetainedVolumeTest, OnlyItsFrameworkAndRoleGetItBack) {
   }
 }
 
+TEST(RetainedVolumeTest, DataWithoutALabelIsListedToo) {
+  const scratch_directory root;
+  const fs::path volume = root.file("shop%2Fdb/v");
+  fs::create_directories(volume / "data");
+  ASSERT_FALSE(retain_volume({volume, "first", wall_time{1h}}));
+  auto listed = labelled_volumes(root.path());
+  ASSERT_EQ(listed.size(), 1U);
+  EXPECT_EQ(listed[0].role, "shop/db");
+  EXPECT_TRUE(fs::exists(listed[0].path / "data"));
+}
+
 TEST(RetainedVolumeTest, ARestoreWaitsForItsDisk) {
   const scratch_directory root;
   fs::create_directories(root.file("disk/alpha/v/data"));

@@ -115,6 +115,9 @@ void add_app_commands(command& line, command& explain,
   restore.option("--as", app.heir, "give the app or pod this new id");
   restore.option("--deleted-at", app.version,
                  "undo this deletion instead of the last");
+  of_app(add(apps, "forget", forget_deleted_apps,
+             "Forgets a deleted app, pod or group, which ends `app restore`."))
+    .option("--deleted-at", app.version, "only this deletion");
   auto& rebalance
     = add(line, "rebalance", rebalance_apps,
           "Spreads replicas again, such as after a machine has returned.");

@@ -103,6 +103,8 @@ tool_exit wait_for_app(const tool_settings& tool, const app_settings& app);
 status check_not_rolled_back(services_client& api, const app_settings& app);
 tool_exit list_versions(const tool_settings& tool, const app_settings& app);
 tool_exit roll_back_app(const tool_settings& tool, const app_settings& app);
+tool_exit forget_deleted_apps(const tool_settings& tool,
+                              const app_settings& app);
 tool_exit list_deleted_apps(const tool_settings& tool, const app_settings& app);
 tool_exit restore_app(const tool_settings& tool, const app_settings& app);
 

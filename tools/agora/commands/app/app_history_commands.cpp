@@ -4,6 +4,7 @@
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 #include "tools/agora/commands/variable_values.hpp"
+#include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/history_views.hpp"
 
 #include <algorithm>
@@ -234,6 +235,28 @@ tool_exit list_deleted_apps(const tool_settings& tool,
   return tool.json() ? print_json(*listed)
                      : print_text(deleted_view((*listed)["deleted"].items(),
                                                style_of(tool)));
+}
+
+tool_exit forget_deleted_apps(const tool_settings& tool,
+                              const app_settings& app) {
+  if (app.id.empty())
+    return report(fail(errc::invalid_config, "ID is empty"));
+  services_client api{tool, app.services};
+  auto path = "/agora/deleted" + app.path()
+              + "?deletedAt=" + percent_encode(app.version);
+  auto plan = api.ask("DELETE", path + "&dryRun=true");
+  if (!plan)
+    return report(plan.error());
+  print_notice(tool,
+               deleted_view(plan->body["deleted"].items(), style_of(tool))
+                 + "`agora app restore` will no longer bring these back. Their "
+                   "data stays until `agora volume purge`.\n");
+  if (auto refused = check_confirmed(tool, "Forget them?"))
+    return report(refused);
+  auto answer = api.ask("DELETE", path);
+  if (!answer)
+    return report(answer.error());
+  return tool.json() ? print_json(answer->body) : print_text("forgotten\n");
 }
 
 tool_exit restore_app(const tool_settings& tool, const app_settings& app) {

@@ -247,7 +247,7 @@ private:
       + " --undo --restore " + ended.id() + "`");
     if (!ended.has_failure()) {
       if (ended.without_data_size() < wanted_.volumes_size())
-        std::cerr << "The replaced data is retained, by default for a day: "
+        std::cerr << "The replaced data is retained until it is purged: "
                   << command << " brings it back.\n";
       return {};
     }

@@ -257,7 +257,7 @@ result<wire_operation> operation_on(wire_operation::Type type,
 
 result<session::ToolResponse> ask_for_retained(cluster_client& cluster,
                                                const std::string& role) {
-  if (auto bad = check_role_path(role))
+  if (auto bad = role.empty() ? status{} : check_role_path(role))
     return fail(errc::invalid_config, "ROLE: " + text_of(bad));
   session::ToolRequest request;
   request.mutable_get_retained()->set_role(role);
@@ -411,6 +411,8 @@ tool_exit show_retained(const tool_settings& tool,
 
 tool_exit purge_retained(const tool_settings& tool,
                          const sharing_settings& what) {
+  if (what.role.empty())
+    return report(fail(errc::invalid_config, "ROLE is empty"));
   cluster_client cluster{tool.masters, tool.timeout};
   auto listed = ask_for_retained(cluster, what.role);
   if (!listed)
@@ -430,9 +432,11 @@ tool_exit purge_retained(const tool_settings& tool,
     if (what.volume == "all" || what.volume == one.name())
       *purged.add_volumes() = one;
   if (!purged.volumes().empty())
-    print_notice(tool, view_of(purged, {})
-                         + "This deletes their data, so that `agora app "
-                           "restore` no longer brings it back.\n");
+    print_notice(
+      tool, view_of(purged, {})
+              + "This deletes their data, so that `agora app "
+                "restore` and `--undo` no longer bring it back. "
+                "`agora app forget` removes a deleted app's definition.\n");
   if (!query.names().empty())
     if (auto refused = check_confirmed(tool, "Delete the data of " + volumes
                                                + ", for good?"))

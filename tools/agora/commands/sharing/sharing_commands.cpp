@@ -110,14 +110,14 @@ struct sharing_builder {
     create.flag("--shared", what.shared, "several tasks may use it at once");
     add_move(volume);
     add_driver_forms(create, destroy, tool, what);
-    auto& retained = add(
-      volume, "retained", show_retained,
-      "Lists the deleted volumes that count against a tenant's disk quota.");
-    auto& purge
-      = add(volume, "purge", purge_retained,
-            "Deletes the data of retained volumes before it expires.");
-    for (auto* cmd : {&retained, &purge})
-      cmd->argument("ROLE", what.role, "the tenant's role");
+    auto& retained
+      = add(volume, "retained", show_retained,
+            "Lists the deleted and replaced data that agents still keep.");
+    auto& purge = add(volume, "purge", purge_retained,
+                      "Deletes the data of retained volumes for good.");
+    retained.argument("ROLE", what.role, "only this role and those below it",
+                      false);
+    purge.argument("ROLE", what.role, "as `volume retained` shows it");
     purge.argument("NAME", what.volume,
                    "as `volume retained` shows it, or all");
     add_backup_commands(volume, tool);

@@ -146,8 +146,8 @@ std::string data_notice(const tool_settings& tool,
            + ". The data stays on its agent until `agora volume destroy`.\n";
   return text + "This deletes " + data_sum(list)
          + (fate == data_fate::retained
-              ? ". `agora app restore` brings the data back while the agents "
-                "retain it, by default for a day.\n"
+              ? ". `agora app restore` brings the data back until `agora "
+                "volume purge`, or an agent's own `volume-retention`.\n"
               : ". That cannot be undone: only a backup brings the data back, "
                 "with `agora volume restore`.\n");
 }

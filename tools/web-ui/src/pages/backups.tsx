@@ -35,7 +35,7 @@ function RestoreCheck({app, backup, onChecked}: {
     <p>Instance {backup.instance} gets the backup of {
       dateTime(backup.seconds)}, {transfer
       ? "in place of its present data, and restarts. The replaced data is "
-        + "retained, by default for a day."
+        + "retained until it is purged."
       : "on top of its present data. That cannot be undone."}</p>
     <Warnings of={warnings}/>
   </>}</Loaded>;

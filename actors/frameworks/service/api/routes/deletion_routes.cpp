@@ -40,6 +40,11 @@ json_value deletion_view(const DeletedRecord& record) {
                      {"volumes", std::move(volumes)}};
 }
 
+http_response bad_deletion_time() {
+  return message_response(
+    400, "deletedAt must be a time that `agora app deleted` lists");
+}
+
 } // namespace
 
 json_array deletions_of(const service_table& table,
@@ -69,12 +74,10 @@ http_response list_deleted(api_call& call) {
 }
 
 http_response restore_deleted(api_call& call) {
-  constexpr timestamp default_retention = 86'400'000;
   auto named = call.parameter("deletedAt");
   auto version = parse_time(named);
   if (!named.empty() && !version)
-    return message_response(
-      400, "deletedAt must be a time that `agora app deleted` lists");
+    return bad_deletion_time();
   // Both ids are those of apps then, so neither may be the project's own.
   if (auto project = project_of(call);
       !call.parameter("as").empty()
@@ -102,13 +105,31 @@ http_response restore_deleted(api_call& call) {
     return *refusal;
   for (const auto& id : plan.taken)
     call.found.warn(id, "exists again, and stays as it is");
-  if (!plan.reservations.empty()
-      && call.now() - plan.version > default_retention)
-    call.found.warn(call.id(), "was deleted more than a day ago; an instance "
-                               "whose data is gone will not start");
   if (auto refusal = call.read_options(plan.change))
     return *refusal;
   return call.respond(call.commands.restore(std::move(plan), call.found));
+}
+
+http_response forget_deleted(api_call& call) {
+  auto named = call.parameter("deletedAt");
+  auto version = parse_time(named);
+  if (!named.empty() && !version)
+    return bad_deletion_time();
+  json_array forgotten;
+  for (const auto& [name, record] : find_deleted(call.table(), call.id())) {
+    // One that is still being deleted has no record yet.
+    if (name.first != version.value_or(name.first)
+        || !call.table().deleted.records().contains(name))
+      continue;
+    forgotten.emplace_back(
+      deletion_view(record).set("deletedAt", format_time(name.first)));
+    if (!call.dry_run())
+      call.commands.forget_deleted(name);
+  }
+  if (forgotten.empty())
+    return message_response(404, "There is nothing to forget of '" + call.id()
+                                   + "'; see `agora app deleted`");
+  return json_response(json_object{{"deleted", std::move(forgotten)}});
 }
 
 http_response explain_missing(const api_call& call) {

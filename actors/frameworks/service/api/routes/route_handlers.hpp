@@ -110,6 +110,7 @@ void defer_to_master(api_call& call, const std::string& id);
 http_response list_volumes(api_call& call);
 http_response list_deleted(api_call& call);
 http_response restore_deleted(api_call& call);
+http_response forget_deleted(api_call& call);
 
 /// The services that a planned change would delete, with their volumes.
 json_array deletions_of(const service_table& table,

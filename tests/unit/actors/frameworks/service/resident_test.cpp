@@ -188,6 +188,33 @@ TEST_F(ResidentTest, ADeletedAppIsRestoredWithItsDataAcrossFailovers) {
   EXPECT_FALSE(tasks.at(task()).command().needs_volume_data());
 }
 
+TEST_F(ResidentTest, ADeletionWithVolumesIsKeptWholeUntilItIsForgotten) {
+  auto deleted = [&] {
+    std::string ids;
+    const auto listed = get("/agora/deleted");
+    for (const auto& record : listed["deleted"].items())
+      ids += record["id"].text();
+    return ids;
+  };
+  auto delete_another_a_year_later = [&] {
+    pass(timestamp{365} * 86'400'000);
+    put("/other", "'cmd':'x','instances':0");
+    request("DELETE", "/v2/apps/other?force=true");
+    fail_over();
+  };
+  start();
+  put("/web", "'cmd':'x','instances':0");
+  request("DELETE", "/v2/groups?force=true");
+  end_task(v1::TASK_KILLED);
+  ASSERT_EQ(offer_agent(), "RETAIN UNRESERVE");
+  delete_another_a_year_later();
+  EXPECT_EQ(request("DELETE", "/agora/deleted/db?dryRun=true").status, 200);
+  EXPECT_EQ(deleted(), "/db/web/other");
+  EXPECT_EQ(request("DELETE", "/agora/deleted/db").status, 200);
+  delete_another_a_year_later();
+  EXPECT_EQ(deleted(), "/other");
+}
+
 TEST_F(ResidentTest, ARestoreNeverStartsOnAnEmptyVolume) {
   start();
   request("DELETE", "/v2/apps/db");

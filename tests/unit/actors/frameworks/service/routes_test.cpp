@@ -43,7 +43,7 @@ TEST_F(RoutesTest, WhatDoesNotExistGets404) {
      "/v2/apps/p /v2/apps/x/tasks /v2/apps/x/tasks/t /v2/apps/g/web/tasks/t "
      "/v2/groups/x /v2/pods/g/web /v2/pods/x::instances/i "
      "/v2/pods/p::instances/i /v2/deployments/x /v2/queue/x/delay "
-     "/agora/balancers/x /agora/frameworks/g/web"}};
+     "/agora/balancers/x /agora/frameworks/g/web /agora/deleted/g/web"}};
   auto before = stored;
   for (const auto& [method, list] : targets) {
     for (const auto& target : split_words(list, " ")) {

@@ -192,6 +192,16 @@ TEST_F(ConfinementTest, OnlyAPurgeDeletesARetainedVolume) {
   EXPECT_EQ(reclaimed(agent), "2;");
 }
 
+TEST_F(ConfinementTest, RetainedVolumesThatNoQuotaCountsAreListedToo) {
+  report_disk(attach("a1"), {{"retained: '1'", 0}});
+  change("alpha", "bursting", "true");
+  report_disk(attach("a2"), {{"retained: '2'", 30}});
+  bench.restart();
+  auto listed = bench.ask(parse<session::ToolRequest>("get_retained {}"));
+  EXPECT_EQ(listed.retained().volumes_size(), 2);
+  EXPECT_TRUE(has_room());
+}
+
 TEST_F(ConfinementTest, RetainedVolumesKeepOutNewOnesButCanBeRestored) {
   auto agent = attach("a1");
   auto fits = [&](const char* role, int64_t mib,
@@ -222,7 +232,8 @@ TEST_F(ConfinementTest, RetainedVolumesCountWhileTheirAgentIsAway) {
     report_disk(agent, {{"retained: '1'", 14}, {"ended: 'e'", 2}});
     bench.lose(agent.session);
     report_disk(other, {});
-    EXPECT_EQ(bench.machine().context().disk_quota.sums()["alpha"], 14U << 20U);
+    EXPECT_EQ(bench.machine().context().disk_quota.sums(bench.state())["alpha"],
+              14U << 20U);
     auto purge = parse<session::ToolRequest>(
       "purge_retained {role: 'alpha' names: '" + agent.id + "/1'}");
     EXPECT_THAT(bench.ask(purge).error().text(), HasSubstr("until it returns"));
