@@ -23,7 +23,6 @@ void route::merge(route other) {
   public_ports.merge(other.public_ports);
   public_udp_ports.merge(other.public_udp_ports);
   loopback_ports.merge(other.loopback_ports);
-  assigned_ports.merge(other.assigned_ports);
   for (auto& match : other.matches)
     if (std::ranges::count(matches, match) == 0)
       matches.push_back(std::move(match));

@@ -84,8 +84,6 @@ struct route {
   std::set<uint16_t> public_udp_ports = {};
   /// Which of `ports` listen only on 127.0.0.1.
   std::set<uint16_t> loopback_ports = {};
-  /// Its service ports that a scheduler has chosen.
-  std::set<uint16_t> assigned_ports = {};
 
   /// Takes the settings of another app in its pool, and adds its entrances.
   void merge(route other);

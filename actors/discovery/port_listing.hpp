@@ -2,15 +2,29 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/discovery/output.hpp"
+#include "runtime/base/result.hpp"
+#include "runtime/messaging/address.hpp"
 
 #include <filesystem>
+#include <vector>
 
 namespace agora::discovery {
 
-/// `proxy`, which also keeps the assigned_ports_file in `work_dir`.
-std::shared_ptr<output>
-with_port_listing(std::shared_ptr<output> proxy,
-                  const std::filesystem::path& work_dir);
+/// Keeps a file from which the machine's agent learns which of discovery's
+/// sockets to close to strangers; see service_sockets_file.
+class port_listing {
+public:
+  /// @param file Empty for none.
+  explicit port_listing(std::filesystem::path file);
+
+  /// Writes the file if they have changed. None may be another program's, or
+  /// the agent would close that program's port.
+  status update(const std::vector<node_address>& tcp,
+                const std::vector<node_address>& udp);
+
+private:
+  std::filesystem::path file_;
+  std::string written_;
+};
 
 } // namespace agora::discovery

@@ -100,8 +100,8 @@ void examine_firewall(const Firewall& seen, const std::string& subject,
             "on the bridge, which other machines may not reach"
           : "its address is public, and Agora keeps nobody from its tasks' "
             "ports there",
-        "Set `task-ports = cluster` for the agent, and name balancers outside "
-        "the cluster in `task-ports-from`.");
+        "Run the agent as root with `task-ports = cluster`, and name balancers "
+        "outside the cluster in `task-ports-from`.");
   examine_public_ports(seen, subject, out);
 }
 

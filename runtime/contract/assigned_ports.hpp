@@ -8,8 +8,11 @@ namespace agora {
 /// "31000,31007". The agent's `task-ports` says who reaches them.
 inline constexpr const char* assigned_ports_label = "agora.assigned-ports";
 
-/// In a balancer's work directory: its service ports that no user has named or
-/// published, in the same form. The agent of its machine reads it.
-inline constexpr const char* assigned_ports_file = "assigned-ports";
+/// In discovery's work directory: the sockets that are only for the cluster, as
+/// "5432/tcp@10.0.0.1,5300/udp@::". The agent of its machine guards them. In a
+/// file of release 0.24, a bare number stands for both protocols at any
+/// address.
+inline constexpr const char* service_sockets_file = "assigned-ports";
+inline constexpr const char* dns_sockets_file = "dns-ports";
 
 } // namespace agora

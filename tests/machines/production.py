@@ -17,7 +17,7 @@ import time
 
 from clients import Clients
 from firewalls import DockerRules, Firewalld, NoFirewall, Ufw
-from host import HERE, Host, until
+from host import CLIENT, HERE, Host, until
 from network import Network, run
 from outside import Outside
 from workload import SERVICES, TENANT
@@ -45,6 +45,8 @@ class Production:
     `notes` are printed below the table of results.
     """
     firewalls = (Ufw, Firewalld, DockerRules)
+    # The operator tries tasks' ports, service ports and DNS.
+    agent_settings = (f"task-ports-from={CLIENT}",)
 
     def __init__(self, directory, programs, options, servers=3):
         assert os.getpid() == 1 and "eth0" not in dict(
@@ -105,6 +107,7 @@ class Production:
     def setup_command(self, host, *words):
         """`agorad init` or `join`, with the flags that these machines need."""
         flags = ["--no-install", f"--agent-setting=cgroups-root={host.cgroups}"]
+        flags += [f"--agent-setting={one}" for one in self.agent_settings]
         if "init" in words and not any("--address" in one for one in words):
             flags.append(f"--address={host.address}")
         if "init" in words or "--server" in words:

@@ -261,7 +261,7 @@ class Restarts(ProxiesTest):
             self.assertEqual(len(json.loads(request(
                 self.services, "/agora/endpoints").data)["balancers"]), 1)
             self.start_discovery("--keep-proxies", "--trusted-proxies",
-                                 f"{FRONT}/32,::1")
+                                 f"{FRONT}/32,::1", "--strict-forwarding=false")
             for proxy in self.proxies:
                 eventually(lambda: seen(proxy, FRONT) == [
                     "https", "443", f"192.0.2.1, {FRONT}", "shop"])
@@ -271,9 +271,9 @@ class Restarts(ProxiesTest):
         for proxy in self.proxies:
             self.assertRaises(ConnectionRefusedError, fetch, proxy)
 
-    def test_with_strict_forwarding_no_client_chooses_its_address(self):
+    def test_no_client_chooses_its_address(self):
         self.start()
-        self.start_discovery("--strict-forwarding", "--trusted-proxies", FRONT)
+        self.start_discovery("--trusted-proxies", FRONT)
         sent = {"x-forwarded-for": f"198.51.100.7, 192.0.2.1, {FRONT}",
                 "x-real-ip": "198.51.100.7", "forwarded": "for=198.51.100.7",
                 "x-forwarded-host": "shop", "true-client-ip": "192.0.2.1"}

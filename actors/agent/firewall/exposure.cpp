@@ -37,9 +37,15 @@ struct exposure_judge {
           return range.ends_with("/0")
                  && network::is_ipv6(range) == network::is_ipv6(at.address);
         });
-    return state.assigned().contains(port.number) && !admits_all
-           && (settings.scope == port_scope::cluster
-               || at.address != settings.address);
+    auto is_listed
+      = std::ranges::any_of(state.sockets(), [&](const auto& socket) {
+          return socket.port() == port.number && socket.is_udp() == port.is_udp
+                 && (!socket.has_address() || socket.address() == at.address);
+        });
+    auto is_assigned = state.assigned().contains(port.number)
+                       && (settings.scope == port_scope::cluster
+                           || at.address != settings.address);
+    return (is_listed || is_assigned) && !admits_all;
   }
 
   void add_open_ports(const link_address& at, const machine_sockets& machine,

@@ -9,6 +9,7 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include <map>
 #include <set>
 
 namespace agora::firewall {
@@ -98,13 +99,32 @@ constexpr auto guard_chains = R"(
 chain find_assigned {{
   type filter hook prerouting priority -110
   meta l4proto {{ tcp, udp }} th dport @assigned fib daddr type local goto guard
-}}
+{}}}
 chain guard {{
   ct direction reply accept
   iifname {{ "lo", "{}" }} accept
 {}  drop
 }}
 )";
+
+/// Only at discovery's own addresses, since another program may have the same
+/// port at others, as the name server of a virtual machine's bridge does.
+std::string socket_rules(const network::RuleState& state) {
+  std::map<std::string, element_set> ports;
+  for (const auto& socket : state.sockets()) {
+    const auto& address = socket.address();
+    auto target = address.empty()
+                    ? "fib daddr type local"
+                    : fmt::format("{} daddr {}", family_of(address), address);
+    ports[target + (socket.is_udp() ? " udp" : " tcp")].insert(
+      std::to_string(socket.port()));
+  }
+  std::string rules;
+  for (const auto& [target, numbers] : ports)
+    rules += fmt::format("  {} dport {{ {} }} goto guard\n", target,
+                         join_words({numbers.begin(), numbers.end()}, ", "));
+  return rules;
+}
 
 std::string guard_script(const rule_settings& settings,
                          const network::RuleState& state) {
@@ -122,14 +142,20 @@ std::string guard_script(const rule_settings& settings,
   std::string rules;
   for (const auto& range : sources)
     rules += fmt::format("  {} saddr {} accept\n", family_of(range), range);
-  rules += fmt::format(
-    "  {} daddr {} {}accept\n", family, settings.address,
-    settings.scope == port_scope::cluster ? family + " saddr @machines " : "");
+  // After an upgrade, the balancers must still reach the tasks that run, though
+  // no leader has named the machines yet.
+  auto knows_machines
+    = settings.scope == port_scope::cluster && state.has_machines();
+  auto from_machines = family + " saddr @machines ";
+  rules += fmt::format("  {} daddr {} {}accept\n", family, settings.address,
+                       knows_machines ? from_machines : "");
   return set_script("set assigned { type inet_service", assigned)
          + set_script(family == "ip" ? "set machines { type ipv4_addr"
                                      : "set machines { type ipv6_addr",
                       machines)
-         + fmt::format(guard_chains, bridge_device, rules);
+         + fmt::format(guard_chains,
+                       "  " + from_machines + "accept\n" + socket_rules(state),
+                       bridge_device, rules);
 }
 
 } // namespace
@@ -154,7 +180,7 @@ table_plan plan_table(const rule_settings& settings,
   if (auto bridge = network::parse_subnet(settings.bridge_subnet);
       bridge && !state.guests().empty())
     body += guest_script(*bridge, state);
-  if (!state.assigned().empty())
+  if (!state.assigned().empty() || !state.sockets().empty())
     body += guard_script(settings, state);
   auto table = "table inet agora_" + settings.agent;
   table_plan plan{fmt::format("add {0}\ndelete {0}\n", table), {}};

@@ -3,12 +3,14 @@
 #include "actors/agent/firewall/rule_keeper.hpp"
 
 #include "actors/agent/firewall/exposure.hpp"
+#include "actors/agent/firewall/socket_listing.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/replace_file.hpp"
-#include "runtime/base/words.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/host_sockets.hpp"
 #include "runtime/process/process_identity.hpp"
 #include "runtime/process/user_lookup.hpp"
 
@@ -43,17 +45,51 @@ bool share_host_port(const RuleState::Guest& one,
   return false;
 }
 
+/// Discovery faces the public, and must not be able to close SSH.
+void spare_ssh(std::vector<RuleState::Socket>& sockets) {
+  constexpr uint16_t ssh_port = 22;
+  auto is_ssh = [](const RuleState::Socket& socket) {
+    return socket.port() == ssh_port;
+  };
+  if (std::ranges::none_of(sockets, is_ssh))
+    return;
+  auto holders = list_sockets({{ssh_port}}, socket_selection::servers);
+  if (!holders || std::ranges::count(*holders, 0U, &host_socket::uid) > 0)
+    std::erase_if(sockets, is_ssh);
+}
+
+std::vector<RuleState::Socket>
+read_sockets(const std::filesystem::path& directory) {
+  std::string text;
+  for (const auto* name : {service_sockets_file, dns_sockets_file})
+    if (std::error_code ignored;
+        std::filesystem::is_regular_file(directory / name, ignored))
+      text += read_small_file(directory / name) + ",";
+  auto sockets = parse_sockets(text);
+  spare_ssh(sockets);
+  return sockets;
+}
+
 } // namespace
 
 rule_keeper::rule_keeper(rule_settings settings, std::filesystem::path file)
   : settings_(std::move(settings)), file_(std::move(file)) {
   auto boot = read_boot_id();
-  if (!boot || !state_.ParseFromString(read_small_file(file_))
-      || state_.boot_id() != *boot)
+  if (!state_.ParseFromString(read_small_file(file_)))
     state_.Clear();
+  // Other machines need this one's DNS also while no master answers.
+  if (!boot || state_.boot_id() != *boot) {
+    auto machines = state_.machines();
+    state_.Clear();
+    *state_.mutable_machines() = std::move(machines);
+  }
   state_.set_boot_id(boot ? *boot : "");
   if (settings_.scope == port_scope::open)
     state_.clear_assigned();
+  // Release 0.24 has stored the service ports among those of tasks.
+  erase_entries(*state_.mutable_assigned(), [](uint32_t, const auto& owner) {
+    return owner == ":balancer";
+  });
 }
 
 void rule_keeper::start() {
@@ -77,6 +113,10 @@ void rule_keeper::note_change() {
 
 status rule_keeper::await_change(guard& lock) {
   note_change();
+  return await_revision(lock);
+}
+
+status rule_keeper::await_revision(guard& lock) {
   if (!changed_.wait_for(lock, change_timeout, [this, wanted = revision_] {
         return applied_ >= wanted;
       }))
@@ -100,6 +140,15 @@ void rule_keeper::hold_ports(const std::string& container,
     all[port] = container;
   if (has_opened || !assigned.empty())
     note_change();
+}
+
+status rule_keeper::await_held_ports() {
+  guard lock{mutex_};
+  auto err = await_revision(lock);
+  return err ? fail(errc::launch_failed,
+                    "cannot close its ports to strangers: " + text_of(err)
+                      + "; install nftables, or set `task-ports = open`")
+             : status{};
 }
 
 void rule_keeper::release_ports(const std::string& container) {
@@ -182,28 +231,16 @@ void rule_keeper::look_up_machines(guard& lock) {
   *state_.mutable_machines() = std::move(found);
 }
 
-void rule_keeper::follow_balancer(guard& lock) {
-  constexpr const char* owner = ":balancer";
-  constexpr uint64_t first_unprivileged = 1024;
+void rule_keeper::follow_discovery(guard& lock) {
   lock.unlock();
-  std::error_code ignored;
-  auto text
-    = wants_machines()
-          && std::filesystem::is_regular_file(settings_.balancer_file, ignored)
-        ? read_small_file(settings_.balancer_file)
-        : "";
+  auto sockets = wants_machines() ? read_sockets(settings_.discovery_dir)
+                                  : std::vector<RuleState::Socket>{};
   lock.lock();
-  if (std::exchange(balancer_ports_, text) == text)
+  if (std::ranges::equal(sockets, state_.sockets(), {},
+                         &RuleState::Socket::SerializeAsString,
+                         &RuleState::Socket::SerializeAsString))
     return;
-  auto& all = *state_.mutable_assigned();
-  erase_entries(all, [&](uint32_t, const auto& holder) {
-    return holder == owner;
-  });
-  // The balancer faces the public, and must not be able to close SSH.
-  for (const auto& word : split_words(text, ","))
-    if (auto port = std::strtoull(word.c_str(), nullptr, 10);
-        port >= first_unprivileged && port <= UINT16_MAX)
-      all.insert({static_cast<uint32_t>(port), owner});
+  state_.mutable_sockets()->Assign(sockets.begin(), sockets.end());
   ++revision_;
 }
 
@@ -221,7 +258,7 @@ void rule_keeper::keep(const std::stop_token& stop) {
     auto surveys = applied_ == 0 || (now >= watch_due && kernel.is_outdated());
     if (now >= watch_due) {
       watch_due = now + watch_interval;
-      follow_balancer(lock);
+      follow_discovery(lock);
     }
     auto has_changed = has_work();
     auto revision = revision_;
@@ -256,10 +293,10 @@ std::vector<doctor::Firewall::Problem> rule_keeper::problems() const {
                  + text_of(outcome_.table));
     one.set_remedy("Install nftables, and run the agent as root.");
   }
-  if (wants_machines() && !state_.has_machines() && !new_machines_) {
+  if (wants_machines() && state_.machines().hosts().empty() && !new_machines_) {
     auto& one = all.emplace_back();
-    one.set_text("no other machine reaches its tasks' ports, since no leader "
-                 "has named the cluster's machines");
+    one.set_text("it cannot tell the cluster's machines from strangers, since "
+                 "no leader has named them");
     one.set_remedy("Connect it to a leader, or set `task-ports = advertised`.");
   }
   return all;
@@ -271,8 +308,10 @@ doctor::Firewall rule_keeper::report() const {
     machine.balancer = user->uid;
   const guard lock{mutex_};
   auto in_force = state_;
-  if (outcome_.table)
+  if (outcome_.table) {
     in_force.clear_assigned();
+    in_force.clear_sockets();
+  }
   auto made = describe_exposure(settings_, in_force, outcome_.rules, machine);
   for (auto& one : problems())
     *made.add_problems() = std::move(one);
@@ -283,7 +322,9 @@ std::map<std::string, double> rule_keeper::metrics() const {
   const guard lock{mutex_};
   return {
     {"firewall/guarded_ports",
-     outcome_.table ? 0 : static_cast<double>(state_.assigned().size())},
+     outcome_.table ? 0
+                    : static_cast<double>(state_.assigned().size()
+                                          + state_.sockets().size())},
     {"firewall/problems", static_cast<double>(problems().size())},
     {"firewall/restorations", static_cast<double>(outcome_.restorations)}};
 }

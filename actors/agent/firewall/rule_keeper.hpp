@@ -27,6 +27,10 @@ public:
                   const std::set<uint32_t>& assigned, const ranges& others);
   void release_ports(const std::string& container);
 
+  bool guards_ports() const {
+    return settings_.scope != port_scope::open;
+  }
+
   bool wants_machines() const {
     return settings_.scope == port_scope::cluster;
   }
@@ -41,6 +45,9 @@ public:
   std::map<std::string, double> metrics() const;
 
   // -- these block ------------------------------------------------------------
+
+  /// Returns once the ports of all earlier `hold_ports` are closed.
+  status await_held_ports();
 
   /// Whether a guest may have an address. If not, CNI's plugins must make its
   /// rules, which do not come back after a flush.
@@ -59,9 +66,10 @@ private:
 
   void note_change();
   status await_change(guard& lock);
+  status await_revision(guard& lock);
   void keep(const std::stop_token& stop);
   void look_up_machines(guard& lock);
-  void follow_balancer(guard& lock);
+  void follow_discovery(guard& lock);
   std::vector<doctor::Firewall::Problem> problems() const;
 
   const rule_settings settings_;
@@ -73,7 +81,6 @@ private:
   network::RuleState state_;
   /// They may be names, which the thread looks up.
   std::optional<network::Machines> new_machines_;
-  std::optional<std::string> balancer_ports_;
   own_generations own_generations_;
   uint64_t revision_ = 0;
   uint64_t applied_ = 0;

@@ -20,7 +20,8 @@ enum class port_scope : uint8_t {
   open,
   /// Anybody, but only at the agent's address.
   advertised,
-  /// There, and only the cluster's machines. This also covers service ports.
+  /// There, and only the cluster's machines. It also covers service ports and
+  /// DNS.
   cluster,
 };
 
@@ -35,8 +36,8 @@ struct rule_settings {
   std::vector<std::string> admitted = {};
   /// Those of Agora's nodes, balancers and tasks.
   ranges ports = {};
-  /// The assigned_ports_file of this machine's balancer, if it has one.
-  std::string balancer_file = {};
+  /// The work directory of this machine's discovery, if it has one.
+  std::string discovery_dir = {};
 
   /// Tasks' ports are not for strangers, and yet strangers can come.
   bool exposes_tasks() const;

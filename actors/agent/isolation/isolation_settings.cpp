@@ -5,7 +5,6 @@
 #include "actors/agent/firewall/machine_table.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/validation/container_options.hpp"
 
@@ -24,8 +23,7 @@ firewall::rule_settings rule_settings_of(const isolation_settings& settings,
   made.agent = firewall::short_hash(fs::weakly_canonical(work_dir, ignored));
   made.bridge_subnet = settings.cni.bridge_subnet;
   made.ports = settings.ports;
-  made.balancer_file
-    = work_dir.parent_path() / "discovery" / assigned_ports_file;
+  made.discovery_dir = work_dir.parent_path() / "discovery";
   return made;
 }
 

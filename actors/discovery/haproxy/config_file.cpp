@@ -145,6 +145,17 @@ config_file::select(const pool_changes& pools,
   return selected;
 }
 
+void config_file::find_private_sockets(std::span<const pool_backends> pools) {
+  private_sockets_.clear();
+  for (const auto& [name, backends] : pools)
+    for (const auto& [backend_name, part] : backends)
+      for (auto port : part->routing.ports)
+        if (!part->routing.public_ports.contains(port)
+            && !taken_ports_.contains(port))
+          for (const auto& host : tcp_hosts(layout_, part->routing, port))
+            private_sockets_.push_back({host, port});
+}
+
 haproxy_config config_file::render(std::span<const pool_backends> pools) const {
   backend_map all;
   for (const auto& entry : pools)
@@ -268,6 +279,7 @@ config_file::install(const pool_changes& pools,
   }
   if (auto bad = replace_file(path_, config.text))
     return bad;
+  find_private_sockets(selected);
   if (std::exchange(accepted_marker_, config.marker) != config.marker)
     remove_other_files(config);
   return config.marker;

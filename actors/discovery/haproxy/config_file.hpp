@@ -59,6 +59,11 @@ public:
     return findings_;
   }
 
+  /// Where the installed file serves the ports that no app has published.
+  const std::vector<node_address>& private_sockets() const {
+    return private_sockets_;
+  }
+
   /// Nothing unless install() has found other files since the last call.
   std::optional<certificate_names> take_certificates() {
     return std::exchange(new_certificates_, std::nullopt);
@@ -72,6 +77,7 @@ private:
   std::string probe_ports(const route& routing,
                           const std::set<std::string>& frontends,
                           std::vector<pool_finding>& notes);
+  void find_private_sockets(std::span<const pool_backends> pools);
   haproxy_config render(std::span<const pool_backends> pools) const;
   /// @returns HAProxy's alert; empty if it accepts the configuration.
   result<std::string> check(const haproxy_config& config);
@@ -94,6 +100,7 @@ private:
   /// HAProxy's errors, by pool.
   std::map<std::string, std::string> rejections_;
   std::set<uint16_t> taken_ports_;
+  std::vector<node_address> private_sockets_;
   pool_findings findings_;
 };
 

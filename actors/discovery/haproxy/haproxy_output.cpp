@@ -8,6 +8,7 @@
 #include "actors/discovery/haproxy/name_backend.hpp"
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
+#include "actors/discovery/port_listing.hpp"
 #include "actors/discovery/udp/udp_relay.hpp"
 #include "actors/discovery/user_follower.hpp"
 #include "runtime/base/await_condition.hpp"
@@ -70,7 +71,10 @@ public:
     take_changes(batch.pools);
     meter_.take_changes(batch.pools);
     sleepers_.take_changes(batch.pools);
+    // A port that was taken may have become free, and is listed at an install.
+    auto udp_sockets = relay_.private_sockets();
     relay_.sync(batch.pools, now);
+    routes_have_changed_ |= udp_sockets != relay_.private_sockets();
     output_report report;
     if (options_.users && options_.users->poll(batch.pools))
       routes_have_changed_ = true;
@@ -228,6 +232,11 @@ private:
     auto marker
       = file_.install(pools_, holds_ports ? workers_.loaded().frontends
                                           : std::set<std::string>{});
+    // HAProxy must not open a port of which the agent cannot learn.
+    if (auto bad = marker ? listing_.update(file_.private_sockets(),
+                                            relay_.private_sockets())
+                          : status{})
+      marker = bad;
     if (follower && options_.layout.https)
       follower->want(pools_, file_.served_files());
     is_loaded_ = false;
@@ -331,6 +340,7 @@ private:
   config_file file_;
   master_socket socket_;
   udp_relay relay_;
+  port_listing listing_{options_.sockets_file};
   traffic_meter meter_;
   worker_tracker workers_{socket_, meter_};
   sleeper_table sleepers_;

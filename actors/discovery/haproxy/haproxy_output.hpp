@@ -24,6 +24,8 @@ struct haproxy_options {
   std::shared_ptr<user_follower> users = {};
   /// Null for none. It needs `is_standalone`.
   std::shared_ptr<access_log> requests = {};
+  /// The service_sockets_file; empty for none.
+  std::filesystem::path sockets_file = {};
 };
 
 /// Changes servers through HAProxy's runtime API, and reloads it for all else.

@@ -126,20 +126,6 @@ uint16_t service_port_of(const catalog::Definition& app, int index,
   return number <= UINT16_MAX ? static_cast<uint16_t>(number) : 0;
 }
 
-/// A definition does not show who has chosen its service port, since schedulers
-/// write their choice into it. Compose enables each port that it publishes.
-bool is_assigned(const catalog::Definition& app, int index,
-                 const port_labels& port) {
-  constexpr uint16_t first = 10'000;
-  constexpr uint16_t last = 29'999;
-  auto number = service_port_of(app, index, port);
-  return !port.port && number >= first && number <= last
-         && std::ranges::count(app.labels(),
-                               "HAPROXY_" + std::to_string(index) + "_ENABLED",
-                               &catalog::Definition::Label::key)
-              == 0;
-}
-
 /// Apps have had UDP ports that nothing served, so only a label or `publish`
 /// opens one.
 route make_udp_route(const catalog::Definition& app, int index,
@@ -223,8 +209,6 @@ status add_port(const catalog::Definition& app, int index,
                        : make_route(app, index, port, *rule);
   if (!made)
     return made.error();
-  if (is_assigned(app, index, port))
-    made->assigned_ports = is_udp ? made->udp_ports : made->ports;
   add_public_ports(defined, *made);
   if (!is_udp)
     add_loopback_port(port, options, *made, routes.notes);

@@ -46,20 +46,28 @@ void udp_relay::sync(const pool_changes& changes, steady_time now) {
   retry_at_ = now + udp_retry_interval;
   std::vector<udp_route> routes;
   std::vector<std::string> owners;
+  std::vector<bool> are_public;
   for (const auto& [name, one] : pools_)
     for (const auto& [backend_name, part] : one->backends)
-      for (auto port : part.routing.udp_ports)
-        for (const auto& host : hosts_of_(
-               part.routing, part.routing.public_udp_ports.contains(port))) {
+      for (auto port : part.routing.udp_ports) {
+        auto is_public = part.routing.public_udp_ports.contains(port);
+        for (const auto& host : hosts_of_(part.routing, is_public)) {
           routes.push_back({{host, port}, udp_targets_of(part)});
           owners.push_back(name);
+          are_public.push_back(is_public);
         }
+      }
   findings_.clear();
-  for (const auto& [index, why] : forwarder_.set_routes(routes))
+  auto refused = forwarder_.set_routes(routes);
+  for (const auto& [index, why] : refused)
     findings_[owners[index]].push_back(
       {catalog::Finding::NOTE,
        fmt::format("port {}/udp is taken ({})", routes[index].listen.port, why),
        -1, codes::port_refused});
+  private_sockets_.clear();
+  for (size_t index = 0; index < routes.size(); ++index)
+    if (!are_public[index] && !refused.contains(index))
+      private_sockets_.push_back(routes[index].listen);
 }
 
 void udp_relay::report(pool_findings& findings) const {

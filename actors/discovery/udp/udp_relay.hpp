@@ -24,11 +24,17 @@ public:
   /// Adds a finding for each port that it cannot listen on.
   void report(pool_findings& findings) const;
 
+  /// Where it serves the ports that no app has published.
+  const std::vector<node_address>& private_sockets() const {
+    return private_sockets_;
+  }
+
 private:
   host_finder hosts_of_;
   /// Those with UDP ports.
   pool_changes pools_;
   pool_findings findings_;
+  std::vector<node_address> private_sockets_;
   steady_time retry_at_;
   udp_forwarder forwarder_;
 };

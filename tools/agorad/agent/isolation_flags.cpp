@@ -75,6 +75,8 @@ status read_network_flags(const isolation_flags& flags,
       address = own;
   if (into.network_address.empty())
     into.network_address = options.info.hostname();
+  for (const auto& master : options.masters)
+    into.master_ports.push_back(master.port);
   if (flags.network_users.empty())
     return {};
   into.network_users = split_words(flags.network_users, " ,");
@@ -172,7 +174,7 @@ void add_isolation_options(command& cmd, isolation_flags& flags) {
     "--task-ports", flags.task_ports, {"open", "advertised", "cluster"},
     "who reaches the ports that Agora assigns: anybody at any address, "
     "anybody at the agent's address, or there only the cluster's "
-    "machines; by default advertised after init or join, else open");
+    "machines; the last also covers service ports and DNS, and is the default");
   cmd.list("--task-ports-from", settings.rules.admitted, "RANGE",
            "addresses that reach those ports anyway, as 203.0.113.0/24");
   cmd.option("--output-file-size", flags.log_file,

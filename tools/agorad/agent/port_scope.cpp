@@ -4,16 +4,17 @@
 
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/network/machine_addresses.hpp"
+#include "runtime/node/node_program.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <algorithm>
+#include <unistd.h>
 
 namespace agora {
 
 namespace {
 
-/// Whether `init` or `join` has left its record for this agent. Their older
-/// releases wrote no setting, and their clusters must not stay exposed.
+/// Whether `init` or `join` has left its record for this agent.
 bool is_of_setup(const agent_options& options) {
   auto line = "\naddress = " + options.info.hostname() + "\n";
   for (const auto& data : {options.work_dir.parent_path(), {"/var/lib/agora"}})
@@ -22,23 +23,47 @@ bool is_of_setup(const agent_options& options) {
   return false;
 }
 
+/// Where balancers connect; empty if that is not known.
+std::string guarded_address(const agent_options& options,
+                            const isolation_settings& settings) {
+  const auto& host = options.info.hostname();
+  auto own = network::link_addresses();
+  // Debian resolves a machine's own name to loopback. Behind NAT, the agent may
+  // advertise an address that its machine lacks.
+  auto candidates = network::addresses_of(host);
+  std::ranges::stable_sort(candidates, {}, network::is_ipv6);
+  for (const auto& address : candidates)
+    if ((address == host || !is_loopback(address))
+        && std::ranges::count(own, address, &network::link_address::address)
+             > 0)
+      return address;
+  if (address_bits(settings.network_address) > 0)
+    return settings.network_address;
+  return is_loopback(host) ? "127.0.0.1" : "";
+}
+
+/// Only root can load rules. A cluster on loopback leaves the rules of a
+/// private machine alone.
+bool guards_by_default(const agent_options& options,
+                       const std::string& address) {
+  return ::geteuid() == 0 && !address.empty()
+         && (!is_loopback(address) || is_of_setup(options)
+             || std::ranges::any_of(network::link_addresses(),
+                                    network::is_public_address,
+                                    &network::link_address::address));
+}
+
 } // namespace
 
 status choose_port_scope(const std::string& flag, const agent_options& options,
                          isolation_settings& settings) {
   using firewall::port_scope;
   auto& rules = settings.rules;
-  // Behind NAT, the agent may advertise an address that its machine lacks.
-  if (const auto& host = options.info.hostname();
-      std::ranges::count(network::link_addresses(), host,
-                         &network::link_address::address)
-      > 0)
-    rules.address = host;
-  else if (address_bits(settings.network_address) > 0)
-    rules.address = settings.network_address;
-  if (flag == "cluster")
+  rules.address = guarded_address(options, settings);
+  if (flag == "cluster"
+      || (flag.empty() && guards_by_default(options, rules.address)))
     rules.scope = port_scope::cluster;
-  else if (flag == "advertised" || (flag.empty() && is_of_setup(options)))
+  else if (flag == "advertised")
     rules.scope = port_scope::advertised;
   if (rules.scope != port_scope::open && rules.address.empty())
     return fail(errc::invalid_config,

@@ -186,7 +186,7 @@ void add_output_options(command& cmd, discovery_node_settings& settings) {
     "what HAProxy serves on 0.0.0.0, it serves on all IPv6 addresses too");
   cmd.flag("--strict-forwarding", settings.strict_forwarding,
            "give apps only the client's address that the proxy has found, in "
-           "X-Forwarded-For and X-Real-IP");
+           "X-Forwarded-For and X-Real-IP; on unless it is set to false");
   cmd.flag("--loopback-ports", settings.loopback_ports,
            "serve the ports that apps ask for on 127.0.0.1, as Compose's "
            "127.0.0.1:5432:5432");

@@ -36,7 +36,8 @@ struct discovery_node_settings {
   std::filesystem::path certificates;
   std::string service_host;
   bool ipv6 = false;
-  bool strict_forwarding = false;
+  /// Unset: true, for the proxies whose settings are Agora's.
+  std::optional<bool> strict_forwarding;
   bool loopback_ports = false;
   uint32_t access_log_mib = 64;
 

@@ -9,6 +9,7 @@
 #include "actors/discovery/port_listing.hpp"
 #include "actors/discovery/user_follower.hpp"
 #include "runtime/base/directories.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/http/http_message.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "tools/agorad/discovery/supervised_proxy.hpp"
@@ -70,7 +71,7 @@ output_result make_haproxy(const discovery_node_settings& settings,
   layout.https = settings.https_listen;
   layout.certificates = absolute_or_empty(settings.certificates).string();
   layout.trusted_proxies = trusted_networks(settings);
-  layout.is_strict = settings.strict_forwarding;
+  layout.is_strict = settings.strict_forwarding.value_or(true);
   // HAProxy would not start on a machine whose kernel has no IPv6.
   layout.adds_ipv6 = settings.ipv6 && tcp_listen("::", 0);
   layout.is_standalone = settings.haproxy_socket.empty();
@@ -118,12 +119,27 @@ output_result make_nginx(const discovery_node_settings& settings,
                  : program.error();
   if (!proxy)
     return proxy.error();
-  auto site = discovery::prepare_nginx_directory(directory, *program, listen,
-                                                 trusted_networks(settings),
-                                                 settings.strict_forwarding);
+  auto site = discovery::prepare_nginx_directory(
+    directory, *program, listen, trusted_networks(settings),
+    settings.strict_forwarding.value_or(true));
   if (!site)
     return site.error();
   return make_nginx_output(*site, std::move(*proxy), follower);
+}
+
+/// Lists the sockets of DNS. Only HAProxy has service ports, and lists them.
+status list_fixed_sockets(const discovery_node_settings& settings,
+                          const fs::path& work_dir) {
+  std::error_code ignored;
+  if (!settings.uses_haproxy())
+    fs::remove(work_dir / service_sockets_file, ignored);
+  if (!settings.dns_listen) {
+    fs::remove(work_dir / dns_sockets_file, ignored);
+    return {};
+  }
+  const std::vector sockets{*settings.dns_listen};
+  return discovery::port_listing{work_dir / dns_sockets_file}.update(sockets,
+                                                                     sockets);
 }
 
 bool is_domain(const std::string& name) {
@@ -169,7 +185,7 @@ status check_output_settings(const discovery_node_settings& settings) {
            || !settings.service_host.empty()),
      "--https-listen, --certificates and --service-host need --haproxy"},
     {!haproxy && settings.ipv6, "--ipv6 needs --haproxy"},
-    {settings.strict_forwarding && !haproxy && !own_nginx,
+    {settings.strict_forwarding.value_or(false) && !haproxy && !own_nginx,
      "--strict-forwarding needs --haproxy or --nginx; in an existing nginx, "
      "set $agora_strict"},
     {settings.access_log_mib > 0 && settings.access_log_mib < 8,
@@ -234,6 +250,8 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
   const std::vector<discovery::scheduler_urls_ptr>& sources,
   const std::shared_ptr<discovery::access_log>& requests) {
   stop_unwanted_proxies(settings, work_dir);
+  if (auto bad = list_fixed_sockets(settings, work_dir))
+    return bad;
   auto follower = [&](const char* proxy) -> follower_ptr {
     if (!settings.common.security.secure)
       return nullptr;
@@ -261,14 +279,13 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
       options.users = std::make_shared<discovery::user_follower>(
         absolute_or_empty(work_dir / "https/users"), masters);
     options.requests = requests;
+    options.sockets_file = work_dir / service_sockets_file;
     add(make_haproxy(settings, work_dir / "haproxy", std::move(options)));
   }
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))
     add(make_nginx(settings, work_dir / "nginx", follower("nginx")));
   if (bad)
     return bad;
-  if (settings.uses_haproxy() || settings.nginx)
-    outputs.back() = discovery::with_port_listing(outputs.back(), work_dir);
   return outputs;
 }
 

@@ -101,8 +101,7 @@ result<enrollment> enroll_agent(const cluster_access& joiner,
   auto terms = read_certificate(issued.certificate());
   if (auto bad = terms ? check_clock(terms->from) : terms.error())
     return bad;
-  return enrollment{
-    {issued.ca(), issued.certificate(), key}, {}, issued.has_cluster_ports()};
+  return enrollment{{issued.ca(), issued.certificate(), key}};
 }
 
 result<enrollment> enroll(caf::actor_system& system, const machine& own,

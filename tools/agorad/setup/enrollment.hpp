@@ -15,8 +15,6 @@ struct enrollment {
   tls_material agent;
   /// Only for a server that joins.
   std::string cluster_key = {};
-  /// As in IssuedCertificate.
-  bool has_cluster_ports = false;
 };
 
 /// Reads a join token, and checks what needs no master.

@@ -19,33 +19,13 @@ void warn_of_open_ports(const machine& own) {
   const auto& agent = own.node("agent");
   auto found = agent.values.find("task-ports");
   auto scope = found != agent.values.end() ? found->second : "";
-  if (scope.empty() && network::is_public_address(own.record.address))
-    say("Warning: this address is public, so anybody reaches the ports of "
-        "tasks, unless a firewall is in the way. Set `task-ports = cluster` in "
-        + agent.file.string() + ", and restart the agent.");
   if (scope != "open" && !is_loopback(own.record.address)
       && !firewall::can_load_table({"00000000", cni_settings{}.bridge_subnet}))
-    say("Warning: nft cannot load Agora's rules, so the ports of tasks answer "
-        "on all addresses; install nftables.");
+    say("Warning: nft cannot load Agora's rules, so anybody reaches the ports "
+        "of tasks, the service ports and DNS; install nftables.");
 }
 
 } // namespace
-
-status restrict_task_ports(setup_request& request, bool cluster_does) {
-  auto& own = request.own;
-  const auto& agent = own.node("agent");
-  auto is_wanted = request.token
-                     ? cluster_does
-                     : network::is_public_address(own.record.address);
-  if (!is_wanted || agent.values.contains("task-ports")
-      || !agent.changes.contains("listen") || own.record.is_moving())
-    return {};
-  say("Only the cluster's machines will reach the ports of tasks: "
-      + agent.file.string()
-      + " gets `task-ports = cluster`. Add others with `task-ports-from`.");
-  request.overrides["agent"]["task-ports"] = "cluster";
-  return own.plan(request.overrides);
-}
 
 void advise_on_firewall(const machine& own) {
   warn_of_open_ports(own);

@@ -175,14 +175,9 @@ result<node_plan> plan_node(const machine_record& record,
       defaults.erase("http-listen");
   }
   // On a machine that serves already, these could break its apps' clients.
-  if (kind == "discovery" && !before->contains("listen")) {
-    if (defaults.contains("service-host"))
-      defaults.insert({{"ipv6", "true"}, {"loopback-ports", "true"}});
-    if (defaults.contains("service-host")
-        || (values.contains("nginx") && values["nginx"] == "true"
-            && !values.contains("nginx-socket")))
-      defaults.emplace("strict-forwarding", "true");
-  }
+  if (kind == "discovery" && !before->contains("listen")
+      && defaults.contains("service-host"))
+    defaults.insert({{"ipv6", "true"}, {"loopback-ports", "true"}});
   values.merge(defaults);
   values.emplace("log-file",
                  paths.root / "var/log/agora" / kind / "agorad.log");

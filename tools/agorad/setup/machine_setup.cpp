@@ -250,9 +250,6 @@ result<unique_fd> bring_up(setup_request& request, node_runner& runner) {
   auto given = use_token(system, request);
   if (auto bad = given ? prepare_machine(request) : given.error())
     return bad;
-  if (auto bad
-      = restrict_task_ports(request, *given && (*given)->has_cluster_ports))
-    return bad;
   if (own.record.stage != setup_stage::ready || own.record.is_moving())
     advise_on_firewall(own);
   std::optional<site_backup> source;

@@ -3,6 +3,7 @@
 #include "actors/agent/firewall/exposure.hpp"
 #include "actors/agent/firewall/rule_keeper.hpp"
 #include "actors/agent/firewall/rule_listings.hpp"
+#include "actors/agent/firewall/socket_listing.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <gmock/gmock.h>
@@ -158,7 +159,8 @@ TEST_F(FirewallExceptionsTest, NoneLetsStrangersReachTheBridge) {
 
 TEST(Exposure, ListsWhatNothingCloses) {
   auto state = rule_state(R"(assigned {key: 31000 value: 'a'}
-    assigned {key: 10000 value: ':balancer'}
+    sockets {address: '203.0.113.1' port: 10000}
+    sockets {port: 80 is_udp: true}
     guests {key: 'a' value {mappings {host_port: 31000 port: 80}
                             mappings {host_port: 31500 port: 81}}})");
   const machine_sockets machine{{{"eth0", "203.0.113.1"}, {"eth1", "10.0.0.1"}},
@@ -172,9 +174,8 @@ TEST(Exposure, ListsWhatNothingCloses) {
         return describe_exposure(settings_at(address, scope), state, rules,
                                  machine);
       };
-  EXPECT_THAT(
-    seen("203.0.113.1", port_scope::advertised, {}).public_ports(),
-    ElementsAre("22/tcp", "80/tcp", "10000/tcp", "31000/tcp", "31500/tcp"));
+  EXPECT_THAT(seen("203.0.113.1", port_scope::advertised, {}).public_ports(),
+              ElementsAre("22/tcp", "80/tcp", "31000/tcp", "31500/tcp"));
   EXPECT_THAT(seen("203.0.113.1", port_scope::cluster, {}).public_ports(),
               ElementsAre("22/tcp", "80/tcp", "31500/tcp"));
   auto closed = seen("10.0.0.1", port_scope::advertised,
@@ -207,6 +208,32 @@ TEST(MachineTable, AStoredStateGivesItsRules) {
        {"udp . 31000 : 172.27.0.2 . 53", "elements = { 31000 }",
         "elements = { 203.0.113.2 }", "ip saddr 10.216.0.0/13 accept"})
     EXPECT_THAT(script, HasSubstr(part));
+}
+
+TEST(MachineTable, AnUpgradedAgentServesOnUntilItKnowsTheMachines) {
+  auto script = [](const char* state) {
+    return plan_table(settings_at("203.0.113.1", port_scope::cluster),
+                      rule_state(state))
+      .script;
+  };
+  const auto* for_anybody = "ip daddr 203.0.113.1 accept";
+  EXPECT_THAT(script("assigned {key: 31000}"), HasSubstr(for_anybody));
+  EXPECT_THAT(script("assigned {key: 31000} machines {}"),
+              Not(HasSubstr(for_anybody)));
+}
+
+TEST(SocketListing, ReadsBothFormsAndSkipsAllElse) {
+  std::vector<std::string> read;
+  for (const auto& socket :
+       parse_sockets("5432/tcp@10.0.0.1,53/udp@fd00::1,25/tcp@0.0.0.0,10000,"
+                     "0/tcp@::,65536,-1,80/sctp@::,81/tcp@10.0.0.0/8,@,"
+                     "82/tcp@10.0.0.1;flush,83/tcp@"))
+    read.push_back(socket.ShortDebugString());
+  EXPECT_THAT(read,
+              ElementsAre(R"(address: "10.0.0.1" port: 5432 is_udp: false)",
+                          R"(address: "fd00::1" port: 53 is_udp: true)",
+                          "port: 25 is_udp: false", "port: 10000 is_udp: false",
+                          "port: 10000 is_udp: true"));
 }
 
 TEST(MachineAddresses, TellsPublicOnes) {

@@ -54,14 +54,13 @@ TEST(MachinePlan, NginxGetsNoSettingsOfHaproxy) {
                         "nginx = true", {{"haproxy", "false"}});
   EXPECT_EQ(plan->values.at("http-listen"), "0.0.0.0:80");
   EXPECT_FALSE(plan->values.contains("https-listen"));
-  EXPECT_EQ(plan->values.at("strict-forwarding"), "true");
 }
 
-TEST(MachinePlan, OnlyANewBalancerGetsIpv6AndStrictForwarding) {
+TEST(MachinePlan, OnlyANewBalancerGetsIpv6AndLoopbackPorts) {
   const machine_record record{true, {}, "10.0.0.1", {}, ""};
   auto fresh = plan_node(record, {}, "discovery", "", {});
   auto older = plan_node(record, {}, "discovery", "listen = 10.0.0.1:8090", {});
-  for (const auto* name : {"ipv6", "strict-forwarding", "loopback-ports"}) {
+  for (const auto* name : {"ipv6", "loopback-ports"}) {
     EXPECT_EQ(fresh->values.at(name), "true");
     EXPECT_FALSE(older->values.contains(name));
   }

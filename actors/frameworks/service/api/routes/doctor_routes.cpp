@@ -171,7 +171,7 @@ void examine_forwarding(const api_call& call, doctor::Diagnosis& out) {
       doctor::add_finding(
         out, Finding::NOTE, "forwarding", "balancer " + name,
         "lets clients choose the address that apps see, by X-Forwarded-For",
-        "Set `strict-forwarding = true` for its discovery, with "
+        "Remove `strict-forwarding = false` from its discovery, and set "
         "`trusted-proxies` if a CDN or another proxy is in front.");
 }
 
