@@ -17,10 +17,18 @@ namespace {
 using network::Overview;
 using network::PeerProblem;
 
+std::string first_hosts(std::vector<std::string> hosts) {
+  constexpr size_t shown_limit = 5;
+  if (auto count = hosts.size(); count > shown_limit) {
+    hosts.resize(shown_limit);
+    hosts.push_back(fmt::format("and {} more", count - shown_limit));
+  }
+  return join_words(hosts, ", ");
+}
+
 /// The hosts at the ends of such paths; empty if there is none. One firewall
 /// makes all agents complain, so the host with the most bad paths comes first.
 std::string hosts_with_bad_paths(const Overview& seen, PeerProblem::Kind kind) {
-  constexpr size_t shown_limit = 5;
   // A machine that is down is silent too, and the check `agent` reports it.
   std::map<std::string, std::string> attached;
   for (const auto& agent : seen.agents())
@@ -38,11 +46,27 @@ std::string hosts_with_bad_paths(const Overview& seen, PeerProblem::Kind kind) {
   std::ranges::sort(hosts, {}, [&](const std::string& host) {
     return std::pair{-paths[host], host};
   });
-  if (auto count = hosts.size(); count > shown_limit) {
-    hosts.resize(shown_limit);
-    hosts.push_back(fmt::format("and {} more", count - shown_limit));
-  }
-  return join_words(hosts, ", ");
+  return first_hosts(std::move(hosts));
+}
+
+void examine_encryption(const Overview& seen, Diagnosis& out) {
+  std::vector<std::string> hosts;
+  // An absent agent keeps all others from being ready, so it comes first.
+  for (auto is_attached : {false, true})
+    for (const auto& agent : seen.agents())
+      if (agent.delays_encryption() && agent.is_attached() == is_attached)
+        hosts.push_back(agent.hostname() + (is_attached ? "" : " (absent)"));
+  if (hosts.empty())
+    return;
+  add_finding(
+    out, Finding::WARNING, "network", "encryption",
+    "traffic between machines is clear text until these are ready: "
+      + first_hosts(std::move(hosts)),
+    fmt::format("Upgrade their agents, and open UDP port {} between all "
+                "machines. Each needs wireguard-tools, and wireguard-go if its "
+                "kernel has no WireGuard; restart its agent after installing "
+                "those. Remove dead agents with `agora gone`.",
+                seen.settings().port() + 1));
 }
 
 void examine_tunnels(const Overview& seen, bool is_used, Diagnosis& out) {
@@ -109,6 +133,7 @@ void examine_network(const Overview& seen, Diagnosis& out) {
       out);
   }
   examine_tunnels(seen, is_used, out);
+  examine_encryption(seen, out);
   const network::address_plan plan{seen.settings()};
   auto range = "range " + plan.range().text();
   examine_room(

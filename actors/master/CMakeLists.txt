@@ -40,7 +40,7 @@ agora_library(actors/master_decisions
           external/volume_orders.cpp
           network/address_planner.cpp network/agent_feed.cpp
           network/drain_tracker.cpp network/machine_list.cpp
-          network/network_handler.cpp
+          network/encryption_rules.cpp network/network_handler.cpp
           network/network_requests.cpp network/network_validator.cpp
           network/network_viewer.cpp network/node_book.cpp
           network/path_book.cpp network/service_directory.cpp

@@ -34,14 +34,22 @@ std::string numeric_text(const sockaddr* address) {
 bool is_public_address(const std::string& address) {
   if (in6_addr bytes{}; ::inet_pton(AF_INET6, address.c_str(), &bytes) == 1)
     return bytes.s6_addr[0] >> 5 == 1;
-  constexpr std::array closed{
-    "0.0.0.0/8",      "10.0.0.0/8",    "100.64.0.0/10",  "127.0.0.0/8",
-    "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16", "224.0.0.0/3"};
   auto number = parse_ipv4(address);
-  return number && std::ranges::none_of(closed, [&](const char* range) {
-           auto parsed = parse_subnet(range);
-           return parsed && parsed->contains(*number);
-         });
+  return number && is_public_ipv4(*number);
+}
+
+bool is_public_ipv4(uint32_t address) {
+  static const auto closed = [] {
+    std::vector<subnet> all;
+    for (const auto* range :
+         {"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8",
+          "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16", "224.0.0.0/3"})
+      all.push_back(parse_subnet(range).value_or(subnet{}));
+    return all;
+  }();
+  return std::ranges::none_of(closed, [&](const subnet& range) {
+    return range.contains(address);
+  });
 }
 
 std::vector<link_address> link_addresses() {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,8 @@ inline bool is_ipv6(const std::string& numeric) {
 
 /// Whether the internet routes this numeric address. False for any other text.
 bool is_public_address(const std::string& address);
+
+bool is_public_ipv4(uint32_t address);
 
 struct link_address {
   std::string link;

@@ -19,6 +19,10 @@ namespace agora::network {
 std::string missing_for_network(const std::string& cni_plugin_dirs,
                                 bool encrypt);
 
+/// The routing table that leads packets for other machines into WireGuard. It
+/// is also the priority of its rule.
+inline constexpr uint32_t wireguard_route_table = 7053;
+
 /// Whether an agent has made this device for its tunnel.
 bool is_tunnel_device(std::string_view name);
 

@@ -2,27 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """WireGuard: the kernel's if it has one, else wireguard-go."""
 import contextlib
-import pathlib
-import subprocess
-import sys
 
 import fixture
 from fixture import killed
-from host import CLIENT
+from links import captured
 from peers import app, wait
 
 SECRET = "a-secret-of-the-shop"
-# Copies the frames of a machine's cable, up to one with the closing words.
-CAPTURE = """
-import socket, sys
-link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
-link.bind(("eth0", 3))
-link.settimeout(60)
-print(flush=True)
-with open(sys.argv[1], "wb") as file:
-    while b"end-of-capture" not in (frame := link.recv(70000)):
-        file.write(frame)
-"""
 
 
 class EncryptionTest(fixture.TwoMachinesTest):
@@ -41,15 +27,9 @@ class EncryptionTest(fixture.TwoMachinesTest):
 
     @contextlib.contextmanager
     def expecting(self, clear_text):
-        capture = subprocess.Popen(
-            ["nsenter", f"--target={next(self.two.processes())}", "--net",
-             sys.executable, "-c", CAPTURE, "frames"], stdout=subprocess.PIPE)
-        capture.stdout.readline()
-        yield
-        self.web.ask(CLIENT, "udp", timeout=0.1, text="end-of-capture")
-        self.assertEqual(capture.wait(60), 0)
-        self.assertEqual(
-            SECRET.encode() in pathlib.Path("frames").read_bytes(), clear_text)
+        with captured(self.two, "eth0") as frames:
+            yield
+        self.assertEqual(SECRET.encode() in frames, clear_text)
 
     def test_cable_has_no_clear_text_and_policy_holds(self):
         with self.expecting(clear_text=False):

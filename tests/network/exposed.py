@@ -20,6 +20,9 @@ from peer import KINDS
 from resolver import OUTSIDE
 
 ECHO_SERVER = pathlib.Path(__file__).with_name("echo_server.py")
+LARGE_PAGE_WORDS = b"page-of-the-shop"
+# It fills many packets, so it fails on a path whose MTU is wrong.
+LARGE_PAGE_BYTES = 64_000
 # The last word is the address from which the outside saw the task call.
 VISIT = f"""#!/bin/sh
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
@@ -48,6 +51,8 @@ def publish_images(site):
     internet.start_registry(site)
     pages = [images.entry("www/index.html", b"home"),
              images.entry("www/admin/index.html", b"admin"),
+             images.entry("www/large", LARGE_PAGE_WORDS * (
+                 LARGE_PAGE_BYTES // len(LARGE_PAGE_WORDS))),
              images.entry("www/cgi-bin/visit", VISIT.encode())]
     for name, layer in ("plain", pages), ("web", pages + python_layer()):
         internet.publish_image(site, name, layer, User="root",
@@ -102,12 +107,12 @@ def host_port(site, name, host):
     return number
 
 
-def findings(site):
-    """The doctor's on firewalls. Each gains the key `text`."""
+def findings(site, check="firewall"):
+    """The doctor's. Each gains the key `text`."""
     report = json.loads(site.tool("doctor", "--output=json").stdout)
     found = [{"severity": "NOTE", "remedy": "", **one, "text": " ".join(
         one.get(key, "") for key in ("subject", "problem", "remedy"))}
-        for one in report["findings"] if one["check"] == "firewall"]
+        for one in report["findings"] if one["check"] == check]
     logging.info("findings: %s", found)
     return found
 

@@ -1,27 +1,35 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Who reaches tasks' ports on machines that advertise public addresses.
+"""What a stranger reaches or reads of machines with public addresses.
 
 The machines have no firewalls. The tests build on each other, in the order of
 their names.
 """
+import http.client
 import json
 import logging
 import re
+import socket
 import unittest
 
 import exposed
 import peers
 from exposed import await_equal, both, echo, plain_app, spread
-from fixture import IdleSite, killed
+from fixture import IdleSite, input_rules, killed
+from links import captured
 from network import public_addresses
 from outside import answering
 
 OPERATOR, _ = public_addresses(100)
+# Each request has it in its query, and each answer repeats PAGE.
+MARK, PAGE = b"mark-of-a-visitor", exposed.LARGE_PAGE_WORDS
+# One app for each way in which a balancer reaches an instance.
+SITES = ("bridge", "cluster", "host")
 
 
 class PublicSite(IdleSite):
     firewalls = ()
+    agent_settings = ()
 
     def add_host(self):
         host = super().add_host()
@@ -48,7 +56,7 @@ class ExposureTest(unittest.TestCase):
     def setUpClass(cls):
         cls.site = PublicSite(servers=1)
         cls.one, cls.two = cls.site.hosts[0], cls.site.add_host()
-        cls.output = cls.site.init()
+        cls.site.init()
         exposed.publish_images(cls.site)
         cls.site.insist("app", "list")
         cls.ports = {}
@@ -91,35 +99,44 @@ class ExposureTest(unittest.TestCase):
         return any("task-ports = cluster" in one["text"]
                    for one in exposed.findings(self.site))
 
-    def test_1_init_admits_only_the_cluster_and_says_so(self):
+    def test_1_without_a_setting_only_the_cluster_is_admitted(self):
         self.await_reached(self.one, self.one)
         self.assert_closed_to_the_public(self.one)
         for client in self.two, None:
             self.assertEqual(self.reached(self.one, client), set())
-        self.assertEqual(setting(self.one, "task-ports"), ["cluster"])
-        self.assertIn("task-ports", self.output)
+        self.assertEqual(setting(self.one, "task-ports"), [])
         self.assertFalse(self.is_advised())
 
     def test_1_probe_of_all_ports_finds_no_other_way_to_tasks(self):
         self.site.outside.probe(self.one, ["80/tcp", "443/tcp"], optional=[
             # The nodes listen on the advertised address.
-            *(f"{port}/tcp" for port in (5050, 5051, 7050, 7051, 8080, 8090)),
-            *both(53)])
+            *(f"{port}/tcp" for port in (5050, 5051, 7050, 7051, 8080, 8090))])
 
-    def test_1_then_published_ports_of_compose_keep_answering(self):
+    def test_1_then_only_publish_opens_a_port_of_compose(self):
+        host = self.one
+        with host.entered():
+            # Another program has this port, which must stay open.
+            self.enterContext(socket.create_server((host.public, 2222)))
         (self.site.directory / "compose.yaml").write_text(json.dumps({
             "name": "shop", "services": {"front": {
-                "image": plain_app("front")["image"],
-                "ports": ["5432:8080", "27017:8080"]}}}))
+                "image": f"{exposed.REGISTRY}/web",
+                "ports": ["5432:8080", "25:8080", "22:8080", "3478:51820/udp",
+                          "4000:51820/udp"],
+                "x-agora": {"publish": ["4000:8080", "4001:51820/udp"]}}}}))
         self.addCleanup(self.site.agora, "down", "--force")
+        self.addCleanup(self.site.insist, "app", "destroy", "/taken", "--wait")
+        peers.apply(self.site, plain_app(
+            "taken", labels={"HAPROXY_0_PORT": "2222"}), wait=False)
         self.site.agora("up", "--wait")
-        ports = ["5432/tcp", "27017/tcp"]
-        # Its rules follow the balancer's list within a second.
-        self.assertIn("10000", listed := (
-            self.one.data / "discovery/assigned-ports").read_text().split(","))
-        self.assertFalse({"5432", "27017"} & set(listed))
-        await_equal(self, lambda: self.site.outside.answering(self.one, ports),
-                    {(self.one.public, port) for port in ports})
+        public = {"4000/tcp", "4001/udp", "2222/tcp"}
+        ports = {"5432/tcp", "25/tcp", "22/tcp", "3478/udp", "4000/udp",
+                 *public}
+
+        def reached(client):
+            with client.entered():
+                return {port for _, port in answering([host.public], ports)}
+        await_equal(self, lambda: reached(host), ports)
+        await_equal(self, lambda: reached(self.site.outside), public)
 
     def test_2_a_machine_that_joins_is_admitted_and_protected(self):
         self.site.join(self.two, "worker")
@@ -128,7 +145,84 @@ class ExposureTest(unittest.TestCase):
         self.await_reached(self.two, self.one)
         self.assert_closed_to_the_public(self.two)
         self.assertEqual(self.reached(self.two), set())
-        self.assertEqual(setting(self.two, "task-ports"), ["cluster"])
+        self.assertEqual(setting(self.two, "task-ports"), [])
+        with self.two.entered():
+            await_equal(self, lambda: answering([self.one.public], both(53)),
+                        {(self.one.public, port) for port in both(53)})
+
+    def fetch(self, name):
+        link = http.client.HTTPConnection(self.one.public, timeout=3)
+        try:
+            with self.site.outside.entered():
+                link.request("GET", f"/large?{MARK.decode()}",
+                             headers={"Host": f"{name}.example"})
+            return link.getresponse().read()
+        except (OSError, http.client.HTTPException):
+            return b""
+        finally:
+            link.close()
+
+    def readable_words(self):
+        """Of MARK and PAGE, on the worker's link while each site is visited."""
+        found = {}
+        for name in SITES:
+            with captured(self.two, "eth1") as frames:
+                peers.wait(f"{name} answers",
+                           lambda: self.fetch(name).endswith(PAGE))
+            self.assertGreater(len(frames), exposed.LARGE_PAGE_BYTES)
+            found[name] = [word for word in (MARK, PAGE) if word in frames]
+        return found
+
+    def assert_encrypted(self):
+        self.assertEqual(self.readable_words(), dict.fromkeys(SITES, []))
+
+    def deploy_sites(self):
+        keys = {"constraints": [["hostname", "IS", self.two.address]],
+                "http": {"httpsOnly": False}}
+        peers.apply(
+            self.site, plain_app("bridge", **keys),
+            plain_app("cluster", network="cluster", **keys),
+            {"id": "/host", "image": f"{exposed.REGISTRY}/plain",
+             "network": "host", "domains": ["host.example"], **keys,
+             "cmd": "exec httpd -f -p $HOST:$PORT0 -h /www"})
+
+    def has_wireguard(self):
+        return any("agora-wg" in host.shell("ip link")
+                   for host in self.site.hosts)
+
+    def test_2_and_no_page_can_be_read_on_the_link(self):
+        self.deploy_sites()
+        self.assert_encrypted()
+        for fault in ("ip rule delete table 7053",
+                      "ip link delete $(wg show interfaces)"):
+            self.one.shell(fault)
+            self.assert_encrypted()
+
+    def test_2_and_older_network_switches_once_all_peers_answer(self):
+        self.site.insist("app", "destroy", "/cluster", "--wait")
+        self.site.insist("network", "disable")
+        await_equal(self, self.has_wireguard, False)
+        with input_rules(self.two, "udp dport 7053 drop"):
+            # As release 0.24 has stored them, these settings make no choice.
+            self.site.agora("network", "enable")
+            self.deploy_sites()
+            self.assertEqual(self.readable_words(),
+                             dict.fromkeys(SITES, [MARK, PAGE]))
+            warning, = exposed.findings(self.site, "network")
+            self.assertIn("open UDP port 7053", warning["remedy"])
+        await_equal(self, self.readable_words, dict.fromkeys(SITES, []))
+        await_equal(self, lambda: exposed.findings(self.site, "network"), [])
+
+    def test_2_and_the_operator_can_choose_clear_text(self):
+        self.site.agora("network", "enable", "--no-encrypt")
+        await_equal(self, self.has_wireguard, False)
+        self.assertEqual(self.readable_words(),
+                         dict.fromkeys(SITES, [MARK, PAGE]))
+        self.assertEqual(exposed.findings(self.site, "network"), [])
+        self.assertNotIn("7053", self.two.shell("ip rule"))
+        self.site.agora("network", "enable", "--encrypt")
+        for name in SITES:
+            self.site.insist("app", "destroy", f"/{name}", "--wait")
 
     def test_3_a_restart_without_masters_admits_the_same_machines(self):
         with killed(self.one, "master"):
@@ -166,5 +260,6 @@ class ExposureTest(unittest.TestCase):
     def test_7_a_machine_that_has_left_is_no_longer_admitted(self):
         self.await_reached(self.one, self.two)
         self.two.shell("agorad leave --force --deadline=1s")
+        self.assertNotIn("7053", self.two.shell("ip rule"))
         await_equal(self, lambda: self.reached(self.one, self.two), set())
         self.await_reached(self.one, self.one)

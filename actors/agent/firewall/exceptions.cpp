@@ -69,6 +69,9 @@ public:
         inside
           + to_ports("udp", fmt::format("{},{}", resolver, network.port())));
     add_own_machine(from(network.own()));
+    // A firewall that admits other machines by their link does not know this.
+    if (const auto& device = network.wireguard_device(); !device.empty())
+      add_own_machine({"-i " + device, "iifname " + device});
   }
 
   void add_bridge(bool needs_resolver) {

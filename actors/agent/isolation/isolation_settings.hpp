@@ -69,6 +69,8 @@ struct isolation_settings {
   uint32_t network_mtu = 0;
   /// The users of the host that reach every task, as a balancer must.
   std::vector<std::string> network_users = {"root", "agora-discovery"};
+  /// They stay outside the cluster network's encryption.
+  std::vector<uint16_t> master_ports = {};
   /// What the operator sets; rule_settings_of adds the rest.
   firewall::rule_settings rules = {};
   /// As in agent_options.

@@ -84,7 +84,7 @@ public:
       network_({work_dir, settings.cni,
                 network_obstacle(planner_.facts().support, networks),
                 settings.network_address, settings.network_mtu,
-                settings.network_users},
+                settings.network_users, settings.master_ports},
                rules_),
       groups_(work_dir, settings.cni, networks, network_, rules_) {
     network::adopt_tasks(network_, work_dir / "groups");
@@ -162,6 +162,14 @@ public:
   void guard_ports(const container_id& container,
                    const container_config& config) override {
     rules_.hold_ports(container.text(), config.assigned_ports, config.ports);
+  }
+
+  bool guards_ports(const container_config& config) const override {
+    return rules_.guards_ports() && !config.assigned_ports.empty();
+  }
+
+  status await_port_guards() override {
+    return rules_.await_held_ports();
   }
 
   void unguard_ports(const container_id& container) override {

@@ -42,6 +42,8 @@ RuleState::Network to_message(const node_layout& layout) {
   made.set_range(layout.range.text());
   made.set_own(layout.own.text());
   made.set_port(layout.port);
+  if (layout.encrypts && layout.has_tunnel)
+    made.set_wireguard_device(layout.wireguard_device());
   return made;
 }
 
@@ -151,7 +153,9 @@ bool kernel_network::is_intact() {
   was_flushed_ = !is_dropped(sentinel_);
   if (was_flushed_ || read_small_file(forwarding_setting).starts_with('0')
       || (!peers_->empty() && routes_.may_have_changed()
-          && !has_tunnel_routes(*layout_, *peers_)))
+          && !has_tunnel_routes(*layout_, *peers_))
+      || (!peers_->empty() && layout_->encrypts
+          && !has_diversion(*layout_, peers_->front())))
     peers_.reset();
   return peers_.has_value();
 }

@@ -75,6 +75,7 @@ std::string find_facts(const agent_network_settings& own,
     facts.address = address;
     facts.path_mtu = own.mtu != 0 ? own.mtu : std::min(mtu, ethernet_mtu);
   }
+  facts.master_ports = own.master_ports;
   facts.users.clear();
   for (const auto& name : own.users)
     if (auto user = look_up_user(name))

@@ -14,10 +14,11 @@ struct agent_network_settings {
   cni_settings cni = {};
   /// Why the agent cannot join whatever is installed; empty if it can.
   std::string obstacle = {};
-  /// These three are as in isolation_settings.
+  /// These four are as in isolation_settings.
   std::string address = {};
   uint32_t mtu = 0;
   std::vector<std::string> users = {};
+  std::vector<uint16_t> master_ports = {};
 
   std::filesystem::path key_file() const {
     return work_dir / "network" / "wireguard.key";

@@ -5,6 +5,7 @@
 #include "actors/agent/network/neighbour_table.hpp"
 #include "actors/agent/network/task_sockets.hpp"
 #include "actors/agent/network/tracked_flows.hpp"
+#include "actors/agent/network/tunnel_links.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/contract/codes.hpp"
 #include "runtime/network/machine_network.hpp"
@@ -344,6 +345,11 @@ void network_driver::survey(guard& lock) {
     return host_name_servers();
   });
   machine_.set_facts(facts_, *settings);
+  auto layout = in_force_.layout.value_or(node_layout{});
+  machine_.set_handshakes(
+    layout.tries_wireguard && layout.has_tunnel
+      ? without(lock, std::bind_front(list_handshakes, layout))
+      : std::set<std::string>{});
   notify();
   // Last and seldom, because the site's name servers may be down.
   if (has_come(lookups_due_, lookup_interval) || is_new)

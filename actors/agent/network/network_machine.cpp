@@ -4,6 +4,7 @@
 
 #include "runtime/contract/release.hpp"
 #include "runtime/network/network_changes.hpp"
+#include "runtime/network/network_encryption.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -87,6 +88,8 @@ void network_machine::find_peers() {
   const auto* own = inputs_.view.own_node();
   if (own == nullptr || !facts_)
     return;
+  awaits_encryption_
+    = awaits_encryption(*inputs_.view.settings(), inputs_.view.nodes());
   const address_plan plan{*inputs_.view.settings()};
   for (const auto& [id, node] : inputs_.view.nodes())
     if (&node != own && node.address() != facts_->address
@@ -107,12 +110,18 @@ Report::State network_machine::state() const {
   auto& condition = *made.mutable_condition();
   condition.set_problem(problem());
   condition.set_addresses_used(static_cast<uint32_t>(inputs_.members.size()));
-  if (auto own = layout())
-    condition.set_mtu(own->mtu());
+  auto own_layout = layout();
+  if (own_layout)
+    condition.set_mtu(own_layout->mtu());
+  if (own_layout && own_layout->tries_wireguard
+      && std::ranges::all_of(inputs_.peers, [this](const peer_node& peer) {
+           return handshakes_.contains(peer.public_key);
+         }))
+    condition.set_is_ready_to_encrypt(true);
   for (const auto& one : peer_problems_)
     if (condition.peers_size() < peer_problems_limit)
       *condition.add_peers() = one;
-  if (facts_->obstacle.empty() || layout()) {
+  if (facts_->obstacle.empty() || own_layout) {
     auto& node = *made.mutable_node();
     node.set_address(facts_->address);
     if (!facts_->public_key.empty())
@@ -232,6 +241,8 @@ std::optional<node_layout> network_machine::layout() const {
     settings.port(), settings.encrypt(),   !inputs_.peers.empty(),
     *facts_};
   made.machine.obstacle.clear();
+  made.tunnels_hosts = made.encrypts && inputs_.view.tunnels_hosts();
+  made.tries_wireguard = awaits_encryption_ && !facts_->public_key.empty();
   return made;
 }
 

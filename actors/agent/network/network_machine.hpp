@@ -76,6 +76,11 @@ public:
   bool set_peer_problems(std::vector<PeerProblem> problems,
                          std::set<ipv4> unheard = {});
 
+  /// The public keys of the peers that have answered WireGuard's handshake.
+  void set_handshakes(std::set<std::string> keys) {
+    handshakes_ = std::move(keys);
+  }
+
   /// The tasks for which `report_idle` is due when their connections end.
   const std::set<ipv4>& draining() const {
     return draining_;
@@ -145,6 +150,8 @@ private:
   ping_planner ping_planner_;
   ping_targets pinged_;
   std::vector<PeerProblem> peer_problems_;
+  bool awaits_encryption_ = false;
+  std::set<std::string> handshakes_;
 
   std::optional<rule_planner> planner_;
   std::optional<node_layout> planned_layout_;

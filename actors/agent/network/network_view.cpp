@@ -91,8 +91,10 @@ std::set<identity> network_view::apply(const Update& update) {
       changed.insert(entry.first);
     *this = {};
   }
-  if (update.has_settings())
+  if (update.has_settings()) {
     settings_ = update.settings();
+    tunnels_hosts_ = update.tunnels_hosts();
+  }
   if (update.has_agent_id())
     agent_id_ = update.agent_id();
   // A node that was kept through a restore may have lost its subnet.
@@ -126,6 +128,8 @@ Update network_view::snapshot() const {
   all.set_ends_snapshot(true);
   if (settings_)
     *all.mutable_settings() = *settings_;
+  if (tunnels_hosts_)
+    all.set_tunnels_hosts(true);
   all.set_agent_id(agent_id_);
   for (const auto& [id, node] : nodes_)
     *all.add_nodes() = node;

@@ -33,6 +33,11 @@ public:
     return settings_;
   }
 
+  /// As in Update.
+  bool tunnels_hosts() const {
+    return tunnels_hosts_;
+  }
+
   /// By agent id.
   const std::map<std::string, cluster::NetworkNode>& nodes() const {
     return nodes_;
@@ -60,6 +65,7 @@ private:
   void erase(const identity& name);
 
   std::optional<cluster::NetworkSettings> settings_;
+  bool tunnels_hosts_ = false;
   std::string agent_id_;
   std::map<std::string, cluster::NetworkNode> nodes_;
   std::map<std::string, uint32_t> tenants_;

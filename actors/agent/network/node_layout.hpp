@@ -14,6 +14,14 @@ namespace agora::network {
 
 inline constexpr const char* tunnel_device = "agora-vx";
 
+/// In bytes.
+inline constexpr uint32_t vxlan_overhead = 50;
+inline constexpr uint32_t wireguard_overhead = 60;
+
+/// In a packet's mark: it is for another machine's own address, and is routed
+/// into WireGuard. In a flow's mark: it has come from there.
+inline constexpr uint32_t diverted_bit = 0x10000000;
+
 using firewall::resolver_port;
 
 /// What the agent has found out about its machine.
@@ -27,6 +35,7 @@ struct machine_facts {
   std::string public_key = {};
   /// The ids of --network-users.
   std::vector<std::string> users = {};
+  std::vector<uint16_t> master_ports = {};
 
   friend bool operator==(const machine_facts&, const machine_facts&) = default;
 };
@@ -51,14 +60,23 @@ struct node_layout {
   bool encrypts = false;
   bool has_tunnel = false;
   machine_facts machine = {};
+  /// With `encrypts`: see Update.tunnels_hosts.
+  bool tunnels_hosts = false;
+  /// WireGuard carries only handshakes so far; see awaits_encryption.
+  bool tries_wireguard = false;
 
   ipv4 gateway() const {
     return gateway_of(own.first);
   }
 
-  /// Of tasks. vxlan takes 50 bytes, and WireGuard 60.
+  bool has_wireguard() const {
+    return encrypts || tries_wireguard;
+  }
+
+  /// Of tasks.
   uint32_t mtu() const {
-    return machine.path_mtu - (encrypts ? 110 : 50);
+    return machine.path_mtu - vxlan_overhead
+           - (encrypts ? wireguard_overhead : 0);
   }
 
   /// Within WireGuard, vxlan ends at the first address of each subnet.

@@ -4,6 +4,8 @@
 
 #include "runtime/base/words.hpp"
 
+#include <set>
+
 namespace agora::network {
 
 namespace {
@@ -155,6 +157,69 @@ chain guard_tunnel {
 }
 )";
 
+/// With encryption, packets between the machines' own addresses are routed into
+/// WireGuard too. They keep these addresses, so programs and firewalls see no
+/// difference.
+constexpr std::string_view wireguard_chains = R"(
+set machines { type ipv4_addr; }
+
+chain divert_own {
+  type route hook output priority mangle
+  ip daddr @machines goto divert
+}
+
+chain divert_forwarded {
+  type filter hook prerouting priority dstnat + 10
+  iifname $wireguard ip saddr @machines ct mark set ct mark | $diverted
+  ip daddr @machines goto divert
+}
+
+# An answer takes the way of its request.
+chain divert {
+  ct direction reply ct mark & $diverted != 0 \
+    meta mark set meta mark | $diverted
+  ct direction reply accept
+  goto divert_request
+}
+
+# The peer's WireGuard takes no other source.
+chain name_machine {
+  type nat hook postrouting priority srcnat - 10
+  oifname $wireguard ip daddr @machines snat to $machine
+}
+
+chain leave_encrypted {
+  type filter hook postrouting priority filter
+  ip daddr != @machines accept
+  # Without its device or its route, such a packet would leave as clear text.
+  meta mark & $diverted != 0 oifname != $wireguard drop
+  # A socket takes its segment size from the route without the mark.
+  oifname $wireguard tcp flags & syn != 0 tcp option maxseg size set rt mtu
+}
+)";
+
+/// The ports that must work without the tunnel: its own, SSH, and those by
+/// which agents learn their peers' keys and operators find a fault. They have
+/// TLS.
+std::string direct_ports(const node_layout& layout) {
+  std::set<uint32_t> ports{22,   443,  5050, 5051,        7050,
+                           7051, 8080, 8090, layout.port, layout.port + 1};
+  ports.insert(layout.machine.master_ports.begin(),
+               layout.machine.master_ports.end());
+  return fmt::format("{{ {} }}", fmt::join(ports, ", "));
+}
+
+std::string wireguard_script(const node_layout& layout) {
+  if (!layout.encrypts || !layout.has_tunnel)
+    return {};
+  auto rule
+    = fmt::format("meta l4proto {{ tcp, udp }} th dport != {0} th sport "
+                  "!= {0} meta mark set meta mark | $diverted\n",
+                  direct_ports(layout));
+  return fmt::format("chain divert_request {{\n{}}}\n{}",
+                     layout.tunnels_hosts ? rule : "", wireguard_chains);
+}
+
 } // namespace
 
 std::string removal_script(const std::string& table) {
@@ -175,15 +240,17 @@ std::string table_script(const node_layout& layout) {
   define("port", layout.port);
   define("resolver", resolver_port);
   define("tunnel", fmt::format("\"{}\"", tunnel_device));
+  define("wireguard", fmt::format("\"{}\"", layout.wireguard_device()));
+  define("diverted", diverted_bit);
   define("marked", marked_bit);
   define("trusted", trusted_mark);
   // A set must not be empty, and no user has this id.
   define("users",
          "{ 4294967295, " + join_words(layout.machine.users, ", ") + " }");
-  return fmt::format("{}{}table ip {} {{{}{}{}{}}}\n", script,
-                     removal_script(layout.table()), layout.table(), table_sets,
-                     task_chains, host_chains,
-                     layout.has_tunnel ? tunnel_chains : "");
+  return fmt::format(
+    "{}{}table ip {} {{{}{}{}{}{}}}\n", script, removal_script(layout.table()),
+    layout.table(), table_sets, task_chains, host_chains,
+    layout.has_tunnel ? tunnel_chains : "", wireguard_script(layout));
 }
 
 std::string pick_script(const std::string& table, size_t slots) {

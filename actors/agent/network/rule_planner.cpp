@@ -170,8 +170,11 @@ void rule_planner::plan_peers(const rule_inputs& inputs) {
   peers_ = inputs.peers;
   std::vector<element> all;
   all.reserve(peers_.size());
-  for (const auto& one : peers_)
+  for (const auto& one : peers_) {
     all.push_back({"peers", ipv4_text(layout_.tunnel_end(one))});
+    if (layout_.encrypts && layout_.has_tunnel)
+      all.push_back({"machines", ipv4_text(one.address)});
+  }
   elements_.assign("peers", std::move(all));
 }
 

@@ -2,9 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/tunnel_links.hpp"
 
+#include "actors/agent/network/socket_address.hpp"
+#include "runtime/base/logfmt.hpp"
 #include "runtime/network/machine_network.hpp"
 #include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/unique_fd.hpp"
 
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -55,27 +58,40 @@ bool has_signature(const std::string& beginning) {
               != std::string::npos;
 }
 
-void remove_devices() {
+/// @param kept WireGuard keeps its sessions only with its device.
+void remove_devices(const std::set<std::string>& kept = {}) {
   // wireguard-go ends with its device.
   for (const auto& word :
        split_words(read_small_file("/proc/thread-self/net/dev"), " :\n"))
-    if (is_tunnel_device(word))
+    if (is_tunnel_device(word) && !kept.contains(word)) {
       static_cast<void>(run_command("ip link delete " + word));
+      if (word != tunnel_device)
+        static_cast<void>(run_command(
+          fmt::format("ip rule delete table {}", wireguard_route_table)));
+    }
 }
 
 /// @param action addconf or syncconf. Unlike setconf, both keep the sessions of
 ///        the peers that stay.
 status load_wireguard_peers(const node_layout& layout, const char* action,
-                            const std::vector<peer_node>& peers,
+                            std::vector<peer_node> peers,
                             const std::filesystem::path& key_file) {
+  // A machine that was set up again has two agents until the first is gone. Its
+  // address belongs to the last peer that names it, so that must be the newest.
+  std::ranges::sort(peers, {}, [](const peer_node& peer) {
+    return std::pair{peer.agent_id.size(), std::string_view{peer.agent_id}};
+  });
+  // Without traffic, only keepalives bring a handshake about.
+  auto keepalive_seconds = layout.tries_wireguard ? 25 : 0;
   auto config = fmt::format("[Interface]\nListenPort={}\nPrivateKey={}\n",
                             layout.port + 1, read_small_file(key_file));
   for (const auto& one : peers)
     if (is_token(one.public_key, "+/=", 44))
       config += fmt::format(
-        "[Peer]\nPublicKey={}\nEndpoint={}:{}\nAllowedIPs={}/32\n",
+        "[Peer]\nPublicKey={0}\nEndpoint={1}:{2}\nAllowedIPs={1}/32,{3}/32\n"
+        "PersistentKeepalive={4}\n",
         one.public_key, ipv4_text(one.address), layout.port + 1,
-        ipv4_text(layout.tunnel_end(one)));
+        ipv4_text(one.tasks.first), keepalive_seconds);
   return run_command(
     fmt::format("wg {} {} /dev/stdin", action, layout.wireguard_device()),
     config);
@@ -89,13 +105,32 @@ status set_up_wireguard(const node_layout& layout,
       && run_command("ip link add " + device + " type wireguard"))
     if (auto err = run_command("wireguard-go " + device))
       return fail(code_of(err), "the kernel has no WireGuard; " + text_of(err));
-  auto err = load_wireguard_peers(layout, "syncconf", peers, key_file);
-  return err ? err
-             : run_command(
-               "ip -batch -",
-               fmt::format(
-                 "link set {0} mtu {1} up\naddress replace {2}/32 dev {0}\n",
-                 device, layout.mtu() + 50, ipv4_text(layout.tunnel_end())));
+  if (auto err = load_wireguard_peers(layout, "syncconf", peers, key_file))
+    return err;
+  // A strict filter would refuse a peer's own address on this device.
+  write_small_file("/proc/sys/net/ipv4/conf/" + device + "/rp_filter", "2");
+  // A kernel without such rules has one table, whose default route must stay.
+  if (output_lines(fmt::format("ip rule list table {}", wireguard_route_table))
+        .empty())
+    if (auto err = run_command(
+          fmt::format("ip rule add priority {0} fwmark {1}/{1} table {0}",
+                      wireguard_route_table, diverted_bit)))
+      return err;
+  return run_command(
+    "ip -batch -",
+    fmt::format("link set {0} mtu {1} up\naddress replace {2}/32 dev {0}\n"
+                "route replace default dev {0} table {3}\n",
+                device, layout.machine.path_mtu - wireguard_overhead,
+                ipv4_text(layout.own.first), wireguard_route_table));
+}
+
+/// A trial that fails must not stop the traffic, which does not use it yet. The
+/// doctor names the machine, since its handshakes are missing.
+status unless_trial(const node_layout& layout, status err) {
+  if (!err || layout.encrypts)
+    return err;
+  logfmt::warn("encryption not possible reason={}", text_of(err));
+  return {};
 }
 
 /// @param former Their subnets.
@@ -146,8 +181,12 @@ status set_up_tunnel(const node_layout& layout,
                      const std::vector<peer_node>& peers,
                      const std::filesystem::path& key_file) {
   std::string links;
-  if (!has_signature(signature_of(layout))) {
-    remove_devices();
+  std::set<std::string> kept;
+  if (layout.has_wireguard())
+    kept.insert(layout.wireguard_device());
+  if (has_signature(signature_of(layout))) {
+    kept.insert(tunnel_device);
+  } else {
     // With gbp, a packet's mark travels in its vxlan header.
     links = fmt::format("link add {0} address {1} type vxlan id 1 local {2} "
                         "dstport {3} nolearning gbp\nlink set {0} alias {4}\n",
@@ -155,9 +194,11 @@ status set_up_tunnel(const node_layout& layout,
                         ipv4_text(layout.tunnel_end()), layout.port,
                         signature_of(layout));
   }
-  if (auto err
-      = layout.encrypts ? set_up_wireguard(layout, peers, key_file) : status{})
-    return err;
+  remove_devices(kept);
+  if (layout.has_wireguard())
+    if (auto err
+        = unless_trial(layout, set_up_wireguard(layout, peers, key_file)))
+      return err;
   auto former = routes_through(tunnel_device);
   if (layout.encrypts)
     former.merge(routes_through(layout.wireguard_device()));
@@ -184,11 +225,12 @@ status change_peers(const node_layout& layout,
       changed.push_back(one);
   // Only syncconf removes keys. A former peer's key may be another's now.
   auto only_adds = before.size() + changed.size() == peers.size();
-  if (auto err = layout.encrypts ? load_wireguard_peers(
-                   layout, only_adds ? "addconf" : "syncconf",
-                   only_adds ? changed : peers, key_file)
-                                 : status{})
-    return err;
+  if (layout.has_wireguard())
+    if (auto err = unless_trial(
+          layout,
+          load_wireguard_peers(layout, only_adds ? "addconf" : "syncconf",
+                               only_adds ? changed : peers, key_file)))
+      return err;
   remove_peers(layout, former);
   return changed.empty() ? status{} : add_peers(layout, changed);
 }
@@ -200,6 +242,31 @@ bool has_tunnel_routes(const node_layout& layout,
          && (!layout.encrypts
              || std::ranges::includes(routes_through(layout.wireguard_device()),
                                       wanted));
+}
+
+bool has_diversion(const node_layout& layout, const peer_node& peer) {
+  // Connecting sends nothing, and binds the socket to its route's address.
+  const unique_fd probe{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const socket_address to{peer.address, 9};
+  sockaddr own{};
+  socklen_t size = sizeof own;
+  return ::setsockopt(probe.get(), SOL_SOCKET, SO_MARK, &diverted_bit,
+                      sizeof diverted_bit)
+           != 0
+         || (::connect(probe.get(), to.get(), to.size()) == 0
+             && ::getsockname(probe.get(), &own, &size) == 0
+             && address_in(&own) == layout.own.first);
+}
+
+std::set<std::string> list_handshakes(const node_layout& layout) {
+  std::set<std::string> keys;
+  // Each line has a key and a time, which is 0 for never.
+  for (const auto& line : output_lines(fmt::format(
+         "wg show {} latest-handshakes", layout.wireguard_device())))
+    if (auto words = split_words(line, " \t");
+        words.size() == 2 && words[1] != "0")
+      keys.insert(words[0]);
+  return keys;
 }
 
 void remove_tunnel(const subnet& own) {

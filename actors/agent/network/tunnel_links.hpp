@@ -5,6 +5,7 @@
 #include "actors/agent/network/node_layout.hpp"
 
 #include <filesystem>
+#include <set>
 
 // The devices and routes that join this machine to its peers. They outlive the
 // agent, and so do the connections through them.
@@ -27,6 +28,13 @@ status change_peers(const node_layout& layout,
 /// Starts no process. A device that is down or deleted has lost its routes.
 bool has_tunnel_routes(const node_layout& layout,
                        const std::vector<peer_node>& peers);
+
+/// Whether a packet with the diverted_bit is routed into WireGuard. A network
+/// manager that restarts removes the rule for that. Starts no process.
+bool has_diversion(const node_layout& layout, const peer_node& peer);
+
+/// The public keys of the peers that have answered WireGuard's handshake.
+std::set<std::string> list_handshakes(const node_layout& layout);
 
 /// Leaves that of another agent alone.
 void remove_tunnel(const subnet& own);

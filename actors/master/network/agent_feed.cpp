@@ -35,6 +35,8 @@ Update update_sender::settings() const {
     return update;
   }
   auto& told = *update.mutable_settings() = *logged;
+  if (logged->encrypt())
+    update.set_tunnels_hosts(tunnels_hosts_);
   if (logged->mesos_dns().empty())
     for (const auto& master : context_.master_addresses)
       if (auto server = master.substr(0, master.rfind(':')) + ":53";

@@ -48,8 +48,15 @@ public:
   /// The log's settings with `mesos_dns` filled in, or else `is_disabled`.
   Update settings() const;
 
+  /// For later settings(); see Update.tunnels_hosts.
+  /// @returns whether that is a change.
+  bool set_tunnels_hosts(bool value) {
+    return std::exchange(tunnels_hosts_, value) != value;
+  }
+
 private:
   master_context& context_;
+  bool tunnels_hosts_ = false;
   uint64_t sequence_ = 0;
 };
 

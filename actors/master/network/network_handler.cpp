@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/network/network_handler.hpp"
 
+#include "actors/master/network/encryption_rules.hpp"
 #include "actors/master/network/network_validator.hpp"
 #include "actors/master/offers/offer_desk.hpp"
 
@@ -45,6 +46,7 @@ void network_handler::take_report(const agent_id& agent,
     auto& state = *report.mutable_state();
     screen_agent_state(state, address_plan{*settings_}.range());
     nodes_.take(agent, state.condition());
+    must_review_encryption_ |= state.condition().is_ready_to_encrypt();
     if (state.has_node()) {
       state.mutable_node()->set_agent_id(agent.text());
       parts_->planner.want_node(state.node());
@@ -64,8 +66,11 @@ void network_handler::applied(const applied_entry& what,
     parts_.emplace(context_, sender_);
     settings_ = context_.state.network().settings();
     masters_ = context_.master_addresses;
+    sender_.set_tunnels_hosts(can_tunnel_hosts(context_.state));
     has_work_ = true;
   }
+  must_review_encryption_ |= what.attached || what.agent_changed
+                             || entry.network_changed().nodes_size() > 0;
   if (entry.has_network_changed()) {
     const auto& change = entry.network_changed();
     has_work_ = true;
@@ -114,6 +119,7 @@ void network_handler::settings_applied() {
     }
     nodes_.review_all();
   }
+  sender_.set_tunnels_hosts(can_tunnel_hosts(context_.state));
   tell_all(sender_.settings());
 }
 
@@ -153,6 +159,23 @@ void network_handler::propose_addresses() {
     context_.out.propose(std::move(entry));
 }
 
+void network_handler::review_encryption() {
+  if (!settings_ || has_settings_in_flight_
+      || !std::exchange(must_review_encryption_, false))
+    return;
+  if (sender_.set_tunnels_hosts(can_tunnel_hosts(context_.state)))
+    tell_all(sender_.settings());
+  if (auto delaying = agents_delaying_encryption(context_, nodes_);
+      !delaying || !delaying->empty())
+    return;
+  cluster::Entry entry;
+  auto& settings = *entry.mutable_network_changed()->mutable_settings();
+  settings = *settings_;
+  settings.set_encrypt(true);
+  has_settings_in_flight_ = true;
+  context_.out.propose(std::move(entry));
+}
+
 void network_handler::flush() {
   machines_.flush();
   if (settings_ && masters_ != context_.master_addresses)
@@ -160,6 +183,7 @@ void network_handler::flush() {
   if (!has_work_)
     return;
   propose_addresses();
+  review_encryption();
   for (const auto& [name, concerned] : parts_->directory.publish())
     parts_->feed.service_changed(name, concerned);
   auto is_held_back = parts_->feed.flush();

@@ -6,6 +6,7 @@
 #include "actors/master/network/machine_list.hpp"
 #include "actors/master/network/node_book.hpp"
 #include "actors/master/state/operator_call.hpp"
+#include "runtime/contract/release.hpp"
 
 #include "agora/network/requests.pb.h"
 
@@ -33,6 +34,7 @@ public:
 
   /// As in IssuedCertificate.
   bool has_cluster_ports() const {
+    static_assert(this_release == 25, "only 0.24 reads this: delete it");
     return machines_.has_subscribers();
   }
 
@@ -76,6 +78,7 @@ private:
   void change_applied(const cluster::NetworkChanged& change);
   void tell_all(const Update& update);
   void propose_addresses();
+  void review_encryption();
   status check_change(const cluster::NetworkChanged& change) const;
 
   /// An agent that can probe as the client; empty if there is none.
@@ -98,6 +101,8 @@ private:
   std::map<uint64_t, open_probe> probes_;
   uint64_t last_probe_ = 0;
   bool has_work_ = false;
+  /// A node, its release or its readiness may have changed.
+  bool must_review_encryption_ = false;
   bool has_plan_in_flight_ = false;
   bool has_settings_in_flight_ = false;
 };

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/network/network_viewer.hpp"
 
+#include "actors/master/network/encryption_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/security/authorization.hpp"
 #include "runtime/security/project_access.hpp"
@@ -164,6 +165,11 @@ Overview network_viewer::overview(const Query& query) const {
       bytes += (*made.add_agents() = describe(agent)).ByteSizeLong();
     return true;
   });
+  if (auto delaying = agents_delaying_encryption(context, nodes);
+      delaying && sees(""))
+    for (auto& agent : *made.mutable_agents())
+      if (delaying->contains(agent.agent_id()))
+        agent.set_delays_encryption(true);
   auto project = project_of(who);
   auto group = query.name() + (query.name().ends_with('/') ? "" : "/");
   for (const auto& [name, service] : directory.services())

@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/cni_config.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/network/machine_addresses.hpp"
 #include "runtime/network/machine_network.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/node/node_config.hpp"
@@ -48,8 +49,8 @@ bool has_own_network(setting_map agent) {
 
 NetworkSettings settings_of_flags(const setup_settings& flags) {
   NetworkSettings wanted;
-  if (flags.encrypt)
-    wanted.set_encrypt(true);
+  if (flags.encrypt || flags.no_encrypt)
+    wanted.set_encrypt(flags.encrypt);
   if (flags.network_range)
     wanted.set_range(*flags.network_range);
   // A small range has no room for subnets of the usual size.
@@ -157,6 +158,8 @@ status check_network_flags(const setup_request& request) {
   if (flags.no_network && (flags.encrypt || flags.network_range))
     return fail(errc::invalid_config,
                 "--no-network excludes --encrypt and --network-range");
+  if (flags.encrypt && flags.no_encrypt)
+    return fail(errc::invalid_config, "--encrypt excludes --no-encrypt");
   if (!flags.network_range || request.own.record.stage == setup_stage::ready)
     return {};
   if (auto bad = network::check_settings(settings_of_flags(flags)))
@@ -181,7 +184,7 @@ status configure_network(const cluster_access& admin,
   const auto& own = request.own;
   auto is_asked_for = flags.encrypt || flags.network_range;
   if (own.record.stage == setup_stage::ready) {
-    if (is_asked_for || flags.no_network)
+    if (is_asked_for || flags.no_network || flags.no_encrypt)
       say("Note: the cluster keeps its network as it is; see `agora network "
           "--help` to change it");
     return {};
@@ -190,6 +193,9 @@ status configure_network(const cluster_access& admin,
       || (!is_asked_for && has_own_network(own.node("agent").values)))
     return {};
   auto wanted = settings_of_flags(flags);
+  // The leader would switch by itself, but only if no port is closed.
+  if (!wanted.has_encrypt() && network::is_public_address(own.record.address))
+    wanted.set_encrypt(true);
   add_mesos_dns(own.node("discovery").values, own.record.address, wanted);
   auto bad = enable_network(admin, wanted);
   auto seen = bad ? result<network::Overview>{bad} : read_network(admin);
@@ -234,6 +240,10 @@ void remove_network() {
   for (const auto& link : links)
     if (network::is_tunnel_device(link[0]))
       run({"ip", "link", "delete", link[0]});
+  // It fails unless the network has encrypted.
+  static_cast<void>(
+    run_program({"ip", "rule", "delete", "table",
+                 std::to_string(network::wireguard_route_table)}));
   // Another agent's tasks may still be on the bridge.
   if (std::ranges::count(links, firewall::bridge_device, first_word) > 0
       && listed_by("ip -brief link show master agora0").empty())

@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
+#include "runtime/network/machine_addresses.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/user_lookup.hpp"
@@ -214,7 +215,10 @@ std::vector<std::string> missing_packages(const setup_request& request) {
   }
   if (planned.record.is_restored())
     missing.emplace_back("restic");
-  if (request.settings.encrypt)
+  if (const auto& flags = request.settings;
+      flags.encrypt
+      || (network::is_public_address(planned.record.address)
+          && !flags.no_encrypt && !flags.no_network))
     missing.emplace_back("wireguard-go");
   std::erase_if(missing, [](const std::string& name) {
     return !find_host_program(name).empty();

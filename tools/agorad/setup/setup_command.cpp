@@ -107,8 +107,11 @@ void add_setup_commands(command& line, setup_settings& settings) {
   init.option("--network-range", settings.network_range,
               "addresses for the cluster network; by default 10.216.0.0/13, or "
               "others if a route overlaps those");
-  init.flag("--encrypt", settings.encrypt,
-            "encrypt the cluster network between machines, with WireGuard");
+  init.flag(
+    "--encrypt", settings.encrypt,
+    "use WireGuard between machines, also if their addresses are private");
+  init.flag("--no-encrypt", settings.no_encrypt,
+            "send clear text between machines, also if an address is public");
   init.flag("--no-network", settings.no_network,
             "leave the cluster network off");
   add_restore_flags(init, settings.restore);

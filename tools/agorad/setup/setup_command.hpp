@@ -51,6 +51,7 @@ struct setup_settings {
   // Of init: the cluster network.
   std::optional<std::string> network_range;
   bool encrypt = false;
+  bool no_encrypt = false;
   bool no_network = false;
 
   restore_flags restore;

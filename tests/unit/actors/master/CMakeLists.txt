@@ -35,6 +35,7 @@ agora_test(actors_master_transfers_test
   DEPENDS agora::actors_master_decisions agora::actors_allocator)
 agora_test(actors_master_network_test
   SOURCES network/addresses_test.cpp network/changes_test.cpp
+          network/encryption_test.cpp
           network/paths_test.cpp network/requests_test.cpp
           network/services_test.cpp
   DEPENDS agora::actors_master_decisions agora::actors_allocator

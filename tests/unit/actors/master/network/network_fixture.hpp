@@ -18,12 +18,14 @@ using testing::HasSubstr;
 /// An agent's side of the protocol, and what it has been told.
 struct network_agent : peer {
   std::string uid;
+  std::string software = "agent";
   network::Report::State state;
   uint64_t sequence = 0;
   int snapshots = 0;
   bool may_be_old = false;
   bool is_disabled = false;
   cluster::NetworkSettings settings;
+  bool tunnels_hosts = false;
   std::map<std::string, uint32_t> subnets;
   std::map<std::string, uint32_t> tenants;
   std::map<identity, network::Service> services;
@@ -61,8 +63,10 @@ struct network_agent : peer {
     if (update.ends_snapshot())
       ++snapshots;
     may_be_old = update.may_be_old();
-    if (update.has_settings())
+    if (update.has_settings()) {
       settings = update.settings();
+      tunnels_hosts = update.tunnels_hosts();
+    }
     for (const auto& node : update.nodes())
       if ((subnets[node.agent_id()] = node.subnet()) == 0)
         subnets.erase(node.agent_id());
@@ -146,6 +150,7 @@ protected:
     auto request = message(agent.uid, "cpus:1000;mem:100000", 1, held);
     *request.mutable_attach()->mutable_isolation()
       = parse<session::IsolationSupport>("mode: 'auto' " + support);
+    request.mutable_attach()->set_software(agent.software);
     agent.session = bench.open();
     agent.sequence = 0;
     bench.from_agent(agent.session, request);
