@@ -86,6 +86,16 @@ public:
   virtual void guard_ports(const container_id&, const container_config&) {
   }
 
+  /// Whether `guard_ports` closes any port of such a container.
+  virtual bool guards_ports(const container_config&) const {
+    return false;
+  }
+
+  /// Blocks until the ports of all earlier `guard_ports` are closed.
+  virtual status await_port_guards() {
+    return {};
+  }
+
   virtual void unguard_ports(const container_id&) {
   }
 

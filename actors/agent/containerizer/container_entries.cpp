@@ -64,7 +64,8 @@ status add_container(containerizer_ptr self, container_start what,
                         !what.shares_sandbox,
                         has_files,
                         !what.shares_sandbox && !what.command.files().empty(),
-                        has_exclusive_ports(self, what)};
+                        has_exclusive_ports(self, what)
+                          || has_guarded_ports(self, what)};
   needs.csi_volumes
     = what.config && has_volume(what.config->options, volume_option::kind::csi);
   // An empty sandbox that no earlier phase uses is not worth a keeper's thread.

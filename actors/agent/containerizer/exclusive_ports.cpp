@@ -192,6 +192,19 @@ void probe_ports_until(containerizer_ptr self, const container_id& id,
     });
 }
 
+void probe_exclusive_ports(containerizer_ptr self,
+                           const held_container& which) {
+  auto id = which.what.container;
+  if (!has_exclusive_ports(self, which.what))
+    return phase_done(self, id);
+  const auto& config = *which.what.config;
+  if (auto port = port_mapped_elsewhere(self, config))
+    return phase_failed(self, id,
+                        "cannot start: port " + to_string(*port)
+                          + " is still mapped to another pod");
+  probe_ports_until(self, id, self->clock().now() + unclear_ports_timeout);
+}
+
 void begin_port_question(containerizer_ptr self);
 
 void end_port_question(containerizer_ptr self, port_verdict verdict) {
@@ -232,14 +245,22 @@ bool has_exclusive_ports(containerizer_ptr self, const container_start& what) {
          && !what.config->exclusive_ports.empty();
 }
 
+bool has_guarded_ports(containerizer_ptr self, const container_start& what) {
+  return self->state.options.host && what.config && what.parent.empty()
+         && self->state.options.host->guards_ports(*what.config);
+}
+
 void probe_ports(containerizer_ptr self, const held_container& which) {
-  auto id = which.what.container;
-  const auto& config = *which.what.config;
-  if (auto port = port_mapped_elsewhere(self, config))
-    return phase_failed(self, id,
-                        "cannot start: port " + to_string(*port)
-                          + " is still mapped to another pod");
-  probe_ports_until(self, id, self->clock().now() + unclear_ports_timeout);
+  if (!has_guarded_ports(self, which.what))
+    return probe_exclusive_ports(self, which);
+  on_host(self, self->state.port_jobs,
+          std::mem_fn(&container_host::await_port_guards),
+          [self, id = which.what.container](const status& err) {
+            if (err)
+              cannot_start(self, id, err);
+            else if (const auto* guarded = find_container(self, id))
+              probe_exclusive_ports(self, *guarded);
+          });
 }
 
 void watch_ports(containerizer_ptr self) {

@@ -12,6 +12,9 @@ namespace agora {
 /// False on an agent without a machine.
 bool has_exclusive_ports(containerizer_ptr self, const container_start& what);
 
+/// Whether it must wait until strangers cannot reach its ports.
+bool has_guarded_ports(containerizer_ptr self, const container_start& what);
+
 /// Carries out the phase `probing`.
 void probe_ports(containerizer_ptr self, const held_container& which);
 

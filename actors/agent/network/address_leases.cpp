@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <fstream>
 #include <unistd.h>
-#include <utility>
 
 namespace agora::network {
 
@@ -49,18 +48,20 @@ result<ipv4> address_leases::take(const std::filesystem::path& directory,
   auto first = gateway_of(own.first) + 1;
   auto last = own.first + static_cast<ipv4>(own.size()) - 2;
   auto leased = leased_in(directory);
-  if (std::exchange(own_, own) != own)
-    cleaner_([&](ipv4 one) {
-      return one >= first && one <= last && !leased.contains(one);
-    });
+  if (own_ != own)
+    if (auto err = cleaner_([&](ipv4 one) {
+          return one >= first && one <= last && !leased.contains(one);
+        }))
+      return err;
+  own_ = own;
   auto address
     = parse_ipv4(read_small_file(directory / last_lease_file)).value_or(0);
   for (auto tried = first; tried <= last; ++tried) {
     address = address >= first && address < last ? address + 1 : first;
     if (leased.contains(address) || (wanted && address != *wanted))
       continue;
-    if (stale_.contains(address))
-      clear_stale();
+    if (auto err = stale_.contains(address) ? clear_stale() : status{})
+      return err;
     if (!write_lease(directory, address, owner))
       return fail(errc::io_failed,
                   "cannot write a lease in " + directory.string());
@@ -84,15 +85,18 @@ void address_leases::give_back(const std::filesystem::path& directory,
 
 void address_leases::clear_flows() {
   const std::lock_guard guard{mutex_};
-  clear_stale();
+  static_cast<void>(clear_stale());
 }
 
-void address_leases::clear_stale() {
-  if (!stale_.empty())
-    cleaner_([this](ipv4 one) {
-      return stale_.contains(one);
-    });
-  stale_.clear();
+status address_leases::clear_stale() {
+  if (stale_.empty())
+    return {};
+  auto err = cleaner_([this](ipv4 one) {
+    return stale_.contains(one);
+  });
+  if (!err)
+    stale_.clear();
+  return err;
 }
 
 } // namespace agora::network

@@ -26,14 +26,15 @@ namespace agora::network {
 class address_leases {
 public:
   /// Clears the flows of the addresses for which its argument is true.
-  using flow_cleaner = std::function<void(const std::function<bool(ipv4)>&)>;
+  using flow_cleaner = std::function<status(const std::function<bool(ipv4)>&)>;
 
   explicit address_leases(flow_cleaner cleaner) : cleaner_(std::move(cleaner)) {
     // nop
   }
 
   /// @param wanted Unset: any address.
-  /// @returns errc::launch_failed if none is free; errc::io_failed.
+  /// @returns errc::launch_failed if none is free; errc::io_failed, also if the
+  /// address may still have flows.
   result<ipv4> take(const std::filesystem::path& directory, const subnet& own,
                     const std::string& owner, std::optional<ipv4> wanted = {});
 
@@ -43,10 +44,11 @@ public:
                  const std::string& owner, std::optional<ipv4> known = {});
 
   /// Clears the flows of the stale addresses now, instead of at their reuse.
+  /// After a failure they stay stale.
   void clear_flows();
 
 private:
-  void clear_stale();
+  status clear_stale();
 
   const flow_cleaner cleaner_;
   /// Also held during a walk, which must never hit a new owner's flows.

@@ -93,24 +93,21 @@ void warn_of_flows(int error) {
                  std::generic_category().message(error));
 }
 
-} // namespace
-
-std::vector<tracked_flow>
-list_flows(const std::function<bool(const tracked_flow&)>& is_wanted) {
-  std::vector<tracked_flow> found;
+/// @returns 0 or an errno, as does delete_flows.
+int collect_flows(const std::function<bool(const tracked_flow&)>& is_wanted,
+                  std::vector<tracked_flow>& found) {
   netlink_socket kernel{NETLINK_NETFILTER};
   kernel.begin(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET, NLM_F_DUMP,
                ipv4_flows);
-  warn_of_flows(kernel.send([&](const nlmsghdr& answer) {
+  return kernel.send([&](const nlmsghdr& answer) {
     if (auto flow = read_flow(answer); is_wanted(flow))
       found.push_back(std::move(flow));
-  }));
-  return found;
+  });
 }
 
-void forget_flows(const std::vector<tracked_flow>& flows) {
+int delete_flows(const std::vector<tracked_flow>& flows) {
   if (flows.empty())
-    return;
+    return 0;
   netlink_socket kernel{NETLINK_NETFILTER};
   auto failure = 0;
   for (const auto& flow : flows) {
@@ -127,13 +124,34 @@ void forget_flows(const std::vector<tracked_flow>& flows) {
     if (auto error = kernel.send(); error != 0 && error != ENOENT)
       failure = error;
   }
-  warn_of_flows(failure);
+  return failure;
 }
 
-void forget_flows_of(const std::function<bool(ipv4)>& is_stale) {
-  forget_flows(list_flows([&](const tracked_flow& flow) {
-    return is_stale(flow.client) || is_stale(flow.server);
-  }));
+} // namespace
+
+std::vector<tracked_flow>
+list_flows(const std::function<bool(const tracked_flow&)>& is_wanted) {
+  std::vector<tracked_flow> found;
+  warn_of_flows(collect_flows(is_wanted, found));
+  return found;
+}
+
+void forget_flows(const std::vector<tracked_flow>& flows) {
+  warn_of_flows(delete_flows(flows));
+}
+
+status forget_flows_of(const std::function<bool(ipv4)>& is_stale) {
+  std::vector<tracked_flow> flows;
+  auto error = collect_flows(
+    [&](const tracked_flow& flow) {
+      return is_stale(flow.client) || is_stale(flow.server);
+    },
+    flows);
+  error = error != 0 ? error : delete_flows(flows);
+  if (error == 0)
+    return {};
+  return fail(errc::io_failed, "cannot clear the flows of ended tasks: "
+                                 + std::generic_category().message(error));
 }
 
 } // namespace agora::network

@@ -44,6 +44,7 @@ list_flows(const std::function<bool(const tracked_flow&)>& is_wanted);
 void forget_flows(const std::vector<tracked_flow>& flows);
 
 /// Forgets all flows from and to such addresses, in one walk.
-void forget_flows_of(const std::function<bool(ipv4)>& is_stale);
+/// @returns errc::io_failed if some may be left.
+status forget_flows_of(const std::function<bool(ipv4)>& is_stale);
 
 } // namespace agora::network

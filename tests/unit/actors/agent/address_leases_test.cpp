@@ -21,7 +21,9 @@ public:
   void restart() {
     leases.emplace([this](const std::function<bool(ipv4)>& is_stale) {
       ++walks;
-      std::erase_if(with_flows, is_stale);
+      if (!failure)
+        std::erase_if(with_flows, is_stale);
+      return failure;
     });
   }
 
@@ -35,6 +37,7 @@ public:
   /// The kernel's table.
   std::set<ipv4> with_flows;
   int walks = 0;
+  status failure;
 };
 
 TEST_F(AddressLeasesTest, NoTaskInheritsFlowsOrLosesItsOwn) {
@@ -62,6 +65,21 @@ TEST_F(AddressLeasesTest, NoTaskInheritsFlowsOrLosesItsOwn) {
     for (const auto& [name, address] : held)
       EXPECT_TRUE(with_flows.contains(address));
   }
+}
+
+TEST_F(AddressLeasesTest, AddressIsNotLeasedWhileItsFlowsCannotBeCleared) {
+  auto address = *take("old");
+  with_flows.insert(address);
+  leases->give_back(files.path(), "old");
+  failure = fail(errc::io_failed, "no buffer space");
+  leases->clear_flows();
+  EXPECT_FALSE(take("new", address));
+  restart();
+  for (auto attempt = 0; attempt < 2; ++attempt)
+    EXPECT_FALSE(take("new", address));
+  failure = {};
+  EXPECT_TRUE(take("new", address));
+  EXPECT_THAT(with_flows, ::testing::IsEmpty());
 }
 
 TEST_F(AddressLeasesTest, ManyTasksShareOneWalk) {
