@@ -252,6 +252,7 @@ class RulesTest(ProjectTest):
         self.up("--docker-rules=false")
         self.inside("echo row >/data/rows")
         self.type("mkdir data; echo stale >data/rows")
-        self.assertRegex(self.up(), "(?s)--docker-rules.*nothing to change")
+        self.assertIn("`agora up --docker-rules`", self.up(status=1))
+        self.assertIn("nothing to change", self.up("--docker-rules=false"))
         self.assertIn("not sent", self.up("--docker-rules"))
         self.assertEqual(self.inside("cat /proc/1/comm /data/rows"), "sh\nrow")

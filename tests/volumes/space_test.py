@@ -121,13 +121,39 @@ class SpaceTest(VolumeTest):
         self.agora(*re.search("volume forget [^`]*", finding)[0].split())
         eventually(lambda: not self.findings("volume-data"))
 
-    def test_data_in_an_uncovered_volume_of_the_image_is_reported(self):
+    def start_with_image(self):
+        """Returns an image with the VOLUMEs /db/data and /db/unused."""
         self.start(agents=0)
         place = self.cluster.directory / "image"
         place.mkdir()
         self.cluster.add_agent("agent1", "--allowed-host-paths", place)
-        image = write_layout(place,
-                             Volumes={"/db/data": {}, "/db/unused": {}})
+        return write_layout(place, Volumes={"/db/data": {}, "/db/unused": {}})
+
+    def test_a_release_discards_no_data_in_a_volume_of_the_image(self):
+        app = {"id": "/db", "image": self.start_with_image(), "cpus": 0.1,
+               "mem": 32, "cmd": "exec sleep 600", **QUICK}
+        file = self.cluster.directory / "db.json"
+
+        def release(**fields):
+            file.write_text(json.dumps({**app, **fields}))
+            return "app", "deploy", file, "--wait"
+
+        def inside(script):
+            return self.agora("exec", "/db", "--", "sh", "-c", script)
+
+        self.agora(*release())
+        inside("echo row >/db/data/rows")
+        # The first may begin before the scheduler has heard of the data.
+        for _ in range(2):
+            self.assertIn("has written to /db/data", self.refused(
+                *release(env={"V": "2"}, minReadySeconds=20)))
+            self.agora("app", "wait", "/db")
+            self.assertEqual(inside("cat /db/data/rows"), "row\n")
+        self.agora(*release(env={"V": "2"}, discardVolumes=True))
+        self.assertEqual(inside("ls /db/data; echo $V"), "2\n")
+
+    def test_data_in_an_uncovered_volume_of_the_image_is_reported(self):
+        image = self.start_with_image()
         app = {"image": image, "cpus": 0.1, "mem": 32, **QUICK,
                "cmd": "cd /db; touch unused/lock; mkdir data/base; "
                       "echo row >data/base/1; exec sleep 600",
@@ -139,7 +165,7 @@ class SpaceTest(VolumeTest):
         file.write_text(json.dumps([
             {**app, "id": "/typo", "volumes": {"/db/date": 5}},
             {**app, "id": "/right", "volumes": {"/db/data": 5}},
-            {**app, "id": "/stateless"}]))
+            {**app, "id": "/cache", "discardVolumes": True}]))
         tool = self.spawn("app", "deploy", file, "--wait")
         said = tool.communicate(timeout=120)[0]
         self.assertEqual((tool.returncode, said.count("VOLUME")), (0, 1), said)

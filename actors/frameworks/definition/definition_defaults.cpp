@@ -45,7 +45,8 @@ const char* filled_in(const Descriptor& holder, std::string_view key) {
     return "0";
   if (key == "priority")
     return "0";
-  if (key == "preemptible" || key == "dockerDefaults")
+  if (key == "preemptible" || key == "dockerDefaults"
+      || key == "discardVolumes")
     return "false";
   if (key == "httpStatusCodesForReady")
     return "[200]";

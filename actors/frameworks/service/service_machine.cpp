@@ -122,6 +122,7 @@ void service_machine::handle(const v1::scheduler::Event& event) {
     scaler.take_usage(event.usage());
     listeners.take(event.usage());
     copies.take(event.usage());
+    unkept.take(event.usage());
   }
   if (event.has_agents())
     agents.take_page(event.agents());
@@ -212,6 +213,7 @@ void service_machine::settle() {
   } while (!context.changed.empty());
   context.table.requirements.erase_unused();
   agents.ask_if_due();
+  unkept.ask_if_due();
   if (!orphans.is_recovering() && !releases.has_unsent_jobs())
     preparations.ask_if_due();
 }
@@ -225,6 +227,7 @@ void service_parts::add_advice(service_change& change) const {
   change.advise = [this](const service_change& prepared, findings& found) {
     warn_of_releases(context.table, traffic, prepared, found);
     check_balancer_keys(context.table, balancers, prepared.services, found);
+    unkept.check_change(prepared, found);
   };
 }
 
@@ -302,6 +305,7 @@ std::optional<service_machine::clearance>
 service_machine::review_holds(service_entry& service) {
   scaler.review(service);
   listeners.review(service);
+  unkept.review(service);
   wake(service, review_answers(context, balancers, service));
   // An agent shuts down whether the service is on hold or not.
   wake(service, drains.leave_before_shutdown(service));
@@ -386,7 +390,7 @@ std::optional<timestamp> service_machine::next_deadline() const {
      drains_repeated_by_, balancers.next_deadline(),
      reservations.next_deadline(), agents.next_deadline(),
      orphans.next_deadline(), scaler.next_deadline(), launches.next_deadline(),
-     listeners.next_deadline(),
+     listeners.next_deadline(), unkept.next_deadline(),
      orphans.is_recovering() || releases.has_unsent_jobs()
        ? std::nullopt
        : preparations.next_deadline(),

@@ -16,6 +16,7 @@
 #include "actors/frameworks/service/deployment/pull_handler.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
+#include "actors/frameworks/service/deployment/unkept_guard.hpp"
 #include "actors/frameworks/service/placement/agent_directory.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 #include "actors/frameworks/service/preparation/preparation_handler.hpp"
@@ -82,6 +83,7 @@ struct service_parts {
   release_handler releases{context, deployments};
   variable_table variables{context.commits};
   size_guard sizes{context, deployments};
+  unkept_guard unkept{context, deployments};
   cluster_directory directory{context};
   adoption_handler adoptions{context, deployments, instances};
   orphan_finder orphans{context, instances, reservations, adoptions};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/autoscale/autoscale_handler.hpp"
 
+#include "actors/frameworks/service/autoscale/unkept_table.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/sleep_rule.hpp"
@@ -85,7 +86,6 @@ void autoscale_handler::ask() {
   for (const auto& entry : services_)
     all.push_back(&context_.table.find(entry.first)->instances);
   usage_.ask(all, context_.commits);
-  unkept_.expire(context_.now);
 }
 
 void autoscale_handler::measure(const service_entry& service,

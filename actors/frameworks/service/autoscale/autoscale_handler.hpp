@@ -5,7 +5,6 @@
 #include "actors/frameworks/service/autoscale/growth_planner.hpp"
 #include "actors/frameworks/service/autoscale/idle_watch.hpp"
 #include "actors/frameworks/service/autoscale/scaling_planner.hpp"
-#include "actors/frameworks/service/autoscale/unkept_table.hpp"
 #include "actors/frameworks/service/traffic/traffic_table.hpp"
 
 namespace agora::service {
@@ -59,15 +58,7 @@ public:
   }
 
   void take_usage(const v1::Usage& answer) {
-    // Others ask too, and only a round forgets what ended tasks have said.
-    if (services_.empty())
-      return;
     usage_.take(answer, context_.now);
-    unkept_.take(answer, context_.now);
-  }
-
-  const unkept_table& unkept() const {
-    return unkept_;
   }
 
   /// Wakes the apps that a balancer has requests for, or keeps them awake.
@@ -114,7 +105,6 @@ private:
   const traffic_table& traffic_;
   const growth_planner& growth_;
   usage_table usage_;
-  unkept_table unkept_;
   std::map<std::string, measured_service> services_;
   timestamp due_at_ = 0;
   bool has_asked_ = false;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/autoscale/unkept_table.hpp"
 
+#include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "runtime/base/words.hpp"
 
@@ -24,6 +25,21 @@ bool keeps_data_of_image(const service_entry& service) {
                                     &Container::has_image));
 }
 
+bool discards_volumes(const App& app) {
+  // `agora up` sets the latter by itself, for every service that rolls.
+  return app.discard_volumes()
+         || (app.docker_rules().discard_volumes()
+             && !app.labels().contains("compose.project"));
+}
+
+bool minds_unkept_data(const service_entry& service) {
+  const auto* spec = service.target();
+  // A pod has no key by which its data may go.
+  return spec != nullptr && !discards_volumes(spec->app())
+         && (spec->has_pod() ? keeps_data_of_image(service)
+                             : has_image(spec->app()));
+}
+
 void unkept_table::take(const v1::Usage& answer, timestamp now) {
   for (const auto& task : answer.tasks())
     by_task_[task.task_id().value()]
@@ -37,23 +53,30 @@ void unkept_table::expire(timestamp now) {
   });
 }
 
+const std::vector<std::string>*
+unkept_table::paths_of(const std::string& id, const instance& which) const {
+  for (const auto& task : which.record.tasks())
+    if (auto found = by_task_.find(task_id_of(id, task));
+        found != by_task_.end() && !found->second.paths.empty())
+      return &found->second.paths;
+  return nullptr;
+}
+
 std::string unkept_table::problem_of(const service_entry& service) const {
-  if (!keeps_data_of_image(service))
+  if (!minds_unkept_data(service))
     return {};
-  for (const auto& [id, one] : service.instances)
-    for (const auto& task : one.record.tasks())
-      if (auto found = by_task_.find(task_id_of(id, task));
-          found != by_task_.end() && !found->second.paths.empty())
-        return "it writes to " + join_words(found->second.paths, " and ")
-               + ", a VOLUME of its image that no volume covers; that data is "
-                 "in no backup of files, and is lost when the task ends";
+  for (const auto& [id, which] : service.instances)
+    if (const auto* paths = paths_of(id, which))
+      return "it writes to " + join_words(*paths, " and ")
+             + ", a VOLUME of its image that no volume covers; that data is in "
+               "no backup of files, and is lost when the task ends";
   return {};
 }
 
 bool unkept_table::is_pending(const service_entry& service,
                               timestamp now) const {
   constexpr timestamp answer_timeout = 4'000;
-  if (!keeps_data_of_image(service))
+  if (!keeps_data_of_image(service) || !minds_unkept_data(service))
     return false;
   for (const auto& [id, one] : service.instances)
     for (const auto& task : one.record.tasks()) {

@@ -6,9 +6,14 @@
 
 namespace agora::service {
 
-/// Whether it has an image, and mounts a volume to keep data in. Any other
-/// service is taken to be stateless, whatever its image declares.
+/// Whether it has an image, and mounts a volume to keep data in.
 bool keeps_data_of_image(const service_entry& service);
+
+/// Whether its user has said that data in the image's VOLUMEs may go.
+bool discards_volumes(const App& app);
+
+/// Whether what it writes to an uncovered VOLUME of its image matters.
+bool minds_unkept_data(const service_entry& service);
 
 /// The VOLUMEs of their images that tasks have written to, although nothing is
 /// mounted there. That is what a mistyped mount path looks like, and the data
@@ -20,6 +25,10 @@ public:
   /// Forgets the tasks that no agent has reported for a while.
   void expire(timestamp now);
 
+  /// Those that the instance's tasks have written to; null if there are none.
+  const std::vector<std::string>* paths_of(const std::string& id,
+                                           const instance& which) const;
+
   /// "it writes to /data, ..."; empty if all is well.
   std::string problem_of(const service_entry& service) const;
 
@@ -27,8 +36,8 @@ public:
   bool is_pending(const service_entry& service, timestamp now) const;
 
   static constexpr const char* remedy
-    = "Copy the data out with `agora exec`, and then correct the path of its "
-      "volume. If the data may go, mount a sandbox volume there.";
+    = "Copy the data out with `agora cp`, and mount a volume there. That "
+      "release, like any other, needs `discardVolumes: true`.";
 
 private:
   struct reading {

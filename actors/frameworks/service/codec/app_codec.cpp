@@ -209,6 +209,8 @@ void complete_app(App& app) {
     app.clear_user();
   if (!app.docker_defaults())
     app.clear_docker_defaults();
+  if (!app.discard_volumes())
+    app.clear_discard_volumes();
   for (auto& check : *app.mutable_health_checks()) {
     if (!check.from_image())
       check.clear_from_image();

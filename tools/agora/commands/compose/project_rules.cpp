@@ -84,26 +84,20 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
       errc::conflict,
       "without Docker's rules, services no longer see the data in their "
       "images' VOLUMEs and in single files; add --force to accept that");
+  if (!wanted && deployed == false)
+    return fail(
+      errc::conflict,
+      "this project runs without Docker's rules, so each restart loses what "
+      "its services have written to their images' VOLUMEs and to binds with "
+      "files. Save that with `agora cp`, and run `agora up --docker-rules`; "
+      "--docker-rules=false accepts the loss");
   if (wanted == true && deployed == false)
     print_site_messages("warning: ",
                         {"the restart for these rules is the last that "
                          "loses what services have written outside of their "
                          "volumes; `agora cp` saves it beforehand"});
-  project.options.docker_rules = wanted.value_or(deployed.value_or(true));
+  project.options.docker_rules = wanted.value_or(true);
   return {};
-}
-
-std::vector<std::string> risks_without_rules(const deployed_project& project) {
-  std::vector<std::string> notes{
-    "unlike in Docker, each restart loses what a service has written outside "
-    "of "
-    "its volumes: to its image's VOLUMEs, to binds with files, and elsewhere",
-    "`agora up --docker-rules` changes that. It restarts the services, so save "
-    "such data first with `agora cp`"};
-  for (const auto& one : health_of_apps(project))
-    for (const auto& warning : one["warnings"].items())
-      notes.push_back(one["id"].text() + ": " + warning.text());
-  return notes;
 }
 
 std::set<std::string> inspect_images(deployed_project& project,

@@ -15,13 +15,11 @@ inline constexpr const char* image_volumes_label = "compose.imageVolumes";
 /// that of the image before, or the next `up` would unmount those volumes.
 inline constexpr const char* unknown_image_label = "compose.unknownImage";
 
-/// Sets `docker_rules` in the project's options: as `wanted`, or else as its
-/// deployed services have it. A new project gets them. Also fills in the
-/// VOLUMEs of the deployed images.
+/// Sets `docker_rules` in the project's options: as `wanted`, or else true.
+/// Also fills in the VOLUMEs of the deployed images.
+/// @returns errc::conflict if the project runs without the rules and nothing is
+///          `wanted`, since either choice can lose data.
 status choose_rules(deployed_project& project, std::optional<bool> wanted);
-
-/// What a project without the rules can lose, and how it takes them.
-std::vector<std::string> risks_without_rules(const deployed_project& project);
 
 /// Has agents pull the apps' new images, and updates `image_volumes`.
 /// @returns the apps for whose images that has failed, after a warning. An

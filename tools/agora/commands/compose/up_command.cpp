@@ -361,8 +361,6 @@ struct project_starter {
     print_site_messages("warning: ", plan->warnings);
     if (auto bad = check_no_errors(plan->errors))
       return bad;
-    if (!project.options.docker_rules)
-      print_site_messages("note: ", risks_without_rules(project));
     if (auto failed = prepare(*plan))
       return failed;
     if (auto failed = fill_volumes(*plan))

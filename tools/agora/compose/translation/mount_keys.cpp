@@ -369,6 +369,10 @@ void add_image_volumes(service_draft& service) {
   auto& project = service.project;
   if (!service.is_job && !keeps_image_volumes(service))
     service.put("dockerRules.discardVolumes", true);
+  // The scheduler takes only this key as the user's consent.
+  if (!service.is_job
+      && service["x-agora.dockerRules.discardVolumes"].is_true())
+    service.put("discardVolumes", true);
   // A backup of files is invalid until the volume is known.
   if (project.options.awaits_image_volumes && keeps_image_volumes(service)
       && !project.options.image_volumes.contains(service.id)
@@ -394,10 +398,11 @@ void add_image_volumes(service_draft& service) {
       if (keeps_image_volumes(owner))
         mount_draft{service, {}, "image", path, entry.text().ends_with(":ro")}
           .add_anonymous_volume(name);
-      else if (!service["x-agora.dockerRules.discardVolumes"].is_true())
+      else if (!service.fields["discardVolumes"].is_true()
+               && !service["x-agora.discardVolumes"].is_true())
         service.differs(
           "image",
-          "each release or move loses the data in its VOLUME " + path
+          "a new container loses the data in its VOLUME " + path
             + (project.options.volumes.contains(former)
                  ? ", and it does not see the earlier data in " + former
                  : ""),

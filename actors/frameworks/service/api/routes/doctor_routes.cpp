@@ -112,7 +112,7 @@ struct service_examiner {
   }
 
   void examine_data() const {
-    if (auto problem = call.view.scaler.unkept().problem_of(service);
+    if (auto problem = call.view.unkept.readings().problem_of(service);
         !problem.empty())
       add(false, "image-volume", problem, unkept_table::remedy);
   }

@@ -87,7 +87,7 @@ void explain_reservations(const api_call& call, const service_entry& service,
                           json_array& lines) {
   constexpr size_t listed_limit = 20;
   size_t listed = 0;
-  if (auto problem = call.view.scaler.unkept().problem_of(service);
+  if (auto problem = call.view.unkept.readings().problem_of(service);
       !problem.empty())
     lines.emplace_back("Warning: " + problem + ". " + unkept_table::remedy);
   if (const auto* growth = call.view.reservations.growth_of(service.id))

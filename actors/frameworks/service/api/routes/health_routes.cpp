@@ -54,7 +54,7 @@ http_response list_health(api_call& call) {
             && judge.health_of(service).is == kit::health::state::fine))
       return;
     auto counts = judge.counts_of(service);
-    const auto& unkept = call.view.scaler.unkept();
+    const auto& unkept = call.view.unkept.readings();
     auto warnings = balancer_findings(table, service.id);
     if (auto problem = unkept.problem_of(service); !problem.empty())
       warnings.emplace_back(problem + ". " + unkept_table::remedy);

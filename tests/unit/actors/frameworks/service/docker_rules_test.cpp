@@ -58,7 +58,48 @@ protected:
     used.set_is_unwritten(is_unwritten);
     handle(event);
   }
+
+  void report_written(const std::string& task) {
+    v1::scheduler::Event event;
+    auto& used = *event.mutable_usage()->add_tasks();
+    used.mutable_task_id()->set_value(task);
+    used.add_unkept_paths("/data");
+    handle(event);
+  }
+
+  /// @returns its task.
+  std::string start_plain_image() {
+    put("/web", with_image + ",'portDefinitions':[]");
+    converge();
+    return tasks.begin()->first;
+  }
 };
+
+TEST_F(DockerRulesTest, AReleaseThatWouldDiscardDataNeedsConsent) {
+  auto task = start_plain_image();
+  report_written(task);
+  auto refused = request("PATCH", "/v2/apps/web?force=true", "{'mem':64}");
+  EXPECT_EQ(refused.status, 422);
+  EXPECT_THAT(to_json(refused.body), testing::HasSubstr("written to /data"));
+  EXPECT_EQ(request("POST", "/v2/apps/web/restart").status, 422);
+  EXPECT_EQ(request("PATCH", "/v2/apps/web", "{'instances':2}").status, 200);
+  converge();
+  put("/web", "'discardVolumes':true");
+  converge();
+  EXPECT_TRUE(tasks.contains(task));
+  EXPECT_EQ(request("POST", "/v2/apps/web/restart").status, 200);
+  converge();
+  EXPECT_FALSE(tasks.contains(task));
+}
+
+TEST_F(DockerRulesTest, AReleaseIsRolledBackIfTheDataWasNotKnownYet) {
+  auto task = start_plain_image();
+  put("/web", "'mem':77");
+  report_written(task);
+  converge();
+  EXPECT_TRUE(tasks.contains(task));
+  EXPECT_NE(get("/v2/apps/web")["app"]["mem"].number(), 77);
+}
 
 TEST_F(DockerRulesTest, ASuccessStaysEndedThroughAFailoverAndARelease) {
   put("/web", ruled("{'restart':'on-failure'}"));
