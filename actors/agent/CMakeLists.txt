@@ -27,7 +27,7 @@ agora_library(actors/agent_decisions ACTORS
           operator/agent_view.cpp tasks/kill_tasks.cpp tasks/task_statuses.cpp
           health/check_addresses.cpp core/gpu_assignment.cpp
   DEPENDS agora::actors_agent_checkpoint agora::actors_agent_containerizer
-          agora::runtime_validation)
+          agora::runtime_security_values agora::runtime_validation)
 
 agora_library(actors/agent ACTORS
   SOURCES actor/agent_actor.cpp actor/agent_masters.cpp

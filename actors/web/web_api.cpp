@@ -15,7 +15,9 @@
 #include "actors/web/summaries.hpp"
 #include "actors/web/usage_history.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/http/viewer_reply.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/security/project_access.hpp"
 
@@ -147,7 +149,11 @@ leader_routes::handler forwarded(const leader_routes& leader,
     auto to = find(reader, asked);
     if (!to && code_of(to.error()) == errc::unreachable)
       return not_forwarded(response_for(to.error()));
-    return to ? forward_to(*via, asked, *to) : to.error();
+    static_assert(this_release == 25, "later schedulers hide them themselves");
+    auto relayed = asked;
+    if (find != agent_destination)
+      relayed.reply = hiding_private_values(asked.request, asked.reply);
+    return to ? forward_to(*via, relayed, *to) : to.error();
   };
 }
 

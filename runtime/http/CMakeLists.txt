@@ -19,8 +19,8 @@ agora_library(runtime/http_server
   SOURCES connection_authentication.cpp connection_tunnel.cpp
           http_connection.cpp http_proxy.cpp
           http_server.cpp request_authentication.cpp request_guard.cpp
-          response_compression.cpp route_pattern.cpp
-  DEPENDS agora::runtime_http_client agora::runtime_security
+          response_compression.cpp route_pattern.cpp viewer_reply.cpp
+  DEPENDS agora::runtime_http_client agora::runtime_security_values
           agora::runtime_contract agora::runtime_metrics
           $<BUILD_INTERFACE:Boost::headers> spdlog::spdlog ZLIB::ZLIB)
 

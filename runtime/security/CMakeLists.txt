@@ -13,3 +13,7 @@ agora_library(runtime/security
   DEPENDS agora::proto agora::runtime_base OpenSSL::SSL spdlog::spdlog
           Threads::Threads agora::runtime_contract)
 target_compile_options(agora_runtime_security PRIVATE ${AGORA_COLD_CODE})
+
+agora_library(runtime/security_values
+  SOURCES private_values.cpp
+  DEPENDS agora::runtime_security agora::runtime_yaml)

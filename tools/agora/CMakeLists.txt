@@ -55,7 +55,6 @@ agora_library(tools/agora_client ACTORS
 
 agora_library(tools/agora_commands
   SOURCES client/container_client.cpp client/log_masters.cpp
-          commands/variable_values.cpp
           client/login_file.cpp client/lookup.cpp client/task_lookup.cpp client/observer.cpp
           client/login_refresh.cpp commands/context_commands.cpp commands/tool_guide.cpp
           client/services_client.cpp commands/access/access_commands.cpp
@@ -121,6 +120,7 @@ agora_library(tools/agora_commands
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
+          agora::runtime_security_values
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_load_replay agora::runtime_images
           agora::actors_frameworks_definition_obstacles

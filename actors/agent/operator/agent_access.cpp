@@ -4,6 +4,7 @@
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/security/private_values.hpp"
 #include "runtime/security/project_access.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
@@ -31,6 +32,20 @@ bool is_project_file(const project_scope& project,
                                         : project.has_task(place[1] + ".pod"));
 }
 
+/// Whether it is a sandbox itself, or the output of its task or of a task of
+/// its group. Other files have what a definition's `files`, an upload or a
+/// volume holds.
+bool is_viewers_file(const std::vector<std::string>& place) {
+  constexpr size_t root_depth = 3;
+  if (place.size() <= root_depth)
+    return true;
+  auto name = place.back().substr(0, place.back().find('.'));
+  return (name == "stdout" || name == "stderr")
+         && (place.size() == root_depth + 1
+             || (place.size() == root_depth + 3
+                 && place[root_depth] == "tasks"));
+}
+
 } // namespace
 
 void sandbox_owners::note(const v1::FrameworkInfo& framework) {
@@ -52,8 +67,9 @@ status sandbox_owners::authorize_read(const principal_ptr& who,
   if (auto project = project_of(who);
       project && (found == scopes_.end() || !is_project_file(project, place)))
     return outside_of(project);
-  return authorize_in_project(who.get(), permission::view,
-                              found != scopes_.end() ? found->second : "");
+  return authorize_in_project(
+    who.get(), is_viewers_file(place) ? permission::view : permission::operate,
+    found != scopes_.end() ? found->second : "");
 }
 
 status authorize_executor(const principal_ptr& who,
@@ -72,6 +88,8 @@ status authorize_executor(const principal_ptr& who,
 }
 
 void restrict_view(const principal_ptr& who, session::AgentView& view) {
+  if (!sees_private_values(who))
+    hide_private_values(view);
   auto project = project_of(who);
   if (scope_of(who).empty() && !project)
     return;

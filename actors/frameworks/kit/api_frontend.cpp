@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/http/request_authentication.hpp"
+#include "runtime/http/viewer_reply.hpp"
 #include "runtime/security/project_access.hpp"
 
 namespace agora::kit {
@@ -74,8 +75,9 @@ void api_frontend::set_role(scheduler_role role) {
     api_.close_streams();
 }
 
-void api_frontend::handle(http_request request, const http_reply_ptr& reply) {
+void api_frontend::handle(http_request request, const http_reply_ptr& client) {
   ++requests_;
+  const auto reply = hiding_private_values(request, client);
   auto target = parse_target(request.target);
   auto bad = target
                ? api_.prepare_target(*target)

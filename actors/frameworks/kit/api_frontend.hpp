@@ -41,7 +41,7 @@ public:
     is_loaded_ = true;
   }
 
-  void handle(http_request request, const http_reply_ptr& reply);
+  void handle(http_request request, const http_reply_ptr& client);
 
   void relay(http_request request, const relay_destination& to,
              const http_reply_ptr& reply);

@@ -14,6 +14,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/role_name.hpp"
+#include "runtime/security/private_values.hpp"
 #include "runtime/validation/framework_roles.hpp"
 
 #include "agora/network/requests.pb.h"
@@ -417,6 +418,8 @@ void restrict_response(const session::Principal& who,
       if (agent.has_ticket() && agent.has_node()
           && who.level() != session::Principal::PLAINTEXT)
         agent.set_ticket(authority.agent_ticket(who, agent.node()));
+  if (!sees_private_values(&who))
+    hide_private_values(response);
   auto project = project_of(&who);
   if (who.role().empty() && !project)
     return;

@@ -5,6 +5,7 @@
 #include "actors/mesos_api/protocol/v1_views.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/security/private_values.hpp"
 
 #include <algorithm>
 
@@ -32,11 +33,14 @@ void event_feed::send(const client& to, uint64_t sequence,
   if (kept.index <= to.from.index
       || authorize(to.principal, permission::view, kept.scope))
     return;
-  auto& record
-    = made.at((to.format == codec::json ? 0 : 2) + (to.resumes ? 1 : 0));
+  auto is_whole = sees_private_values(to.principal);
+  auto& record = made.at((is_whole ? 0 : 4) + (to.format == codec::json ? 0 : 2)
+                         + (to.resumes ? 1 : 0));
   if (!record) {
     v1::master::Event event;
     event.ParseFromString(kept.event);
+    if (!is_whole)
+      hide_private_values(event);
     if (to.resumes)
       event.set_position(to_text({sequence + 1, 0}));
     record = to_record(encode(event, to.format));

@@ -87,7 +87,7 @@ private:
   };
 
   /// By codec, without and with the position; each is made when it is needed.
-  using encodings = std::array<std::shared_ptr<const std::string>, 4>;
+  using encodings = std::array<std::shared_ptr<const std::string>, 8>;
 
   void send(const client& to, uint64_t sequence, encodings& made) const;
 

@@ -69,6 +69,8 @@ result<stored_tasks> master_reader::freeze() {
           fail(errc::timeout, "no snapshot of the state: " + text_of(reason)));
       });
   auto tasks = frozen.value_or(fail(errc::timeout, "no snapshot of the state"));
+  if (tasks && !sees_values_)
+    tasks->hide_values();
   if (!tasks || !is_tenant_)
     return tasks;
   auto visible = frameworks();

@@ -4,6 +4,7 @@
 
 #include "actors/mesos_api/master/stored_tasks.hpp"
 #include "actors/mesos_api/node/node_client.hpp"
+#include "runtime/security/private_values.hpp"
 
 namespace agora::mesos {
 
@@ -38,7 +39,8 @@ public:
   master_reader(const master_handles& node, const principal_ptr& who)
     : node_client(*node.system, node.master, who),
       node_(node),
-      is_tenant_(!scope_of(who).empty()) {
+      is_tenant_(!scope_of(who).empty()),
+      sees_values_(sees_private_values(who)) {
     // nop
   }
 
@@ -60,6 +62,7 @@ public:
 private:
   master_handles node_;
   bool is_tenant_;
+  bool sees_values_;
 };
 
 /// The agents that Mesos would list: neither unreachable, nor awaited by a new

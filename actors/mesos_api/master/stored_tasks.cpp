@@ -3,6 +3,7 @@
 #include "actors/mesos_api/master/stored_tasks.hpp"
 
 #include "actors/mesos_api/protocol/v1_views.hpp"
+#include "runtime/security/private_values.hpp"
 #include "storage/cluster/format/state_keys.hpp"
 #include "storage/cluster/format/status_history.hpp"
 
@@ -43,7 +44,38 @@ private:
   v1::TaskInfo info_;
 };
 
+/// @param field The record's serialized Info. Empty if either is damaged.
+template <class Info, class Record>
+std::string without_private_info(std::string_view bytes,
+                                 std::string* (Record::*field)()) {
+  Record record;
+  Info info;
+  if (!record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
+      || !info.ParseFromString(*(record.*field)()))
+    return {};
+  hide_private_values(info);
+  info.SerializeToString((record.*field)());
+  return record.SerializeAsString();
+}
+
 } // namespace
+
+void stored_tasks::hide_values() {
+  records_ = [whole = std::move(records_)](std::string_view first,
+                                           const store_visitor& visitor) {
+    return whole(first, [&](std::string_view key, std::string_view value) {
+      if (key.starts_with(state_keys::tasks)
+          || key.starts_with(state_keys::ended_tasks))
+        return visitor(key, without_private_info<v1::TaskInfo>(
+                              value, &cluster::TaskRecord::mutable_task_info));
+      if (key.starts_with(state_keys::executors))
+        return visitor(key,
+                       without_private_info<v1::ExecutorInfo>(
+                         value, &cluster::ExecutorRecord::mutable_description));
+      return visitor(key, value);
+    });
+  };
+}
 
 status reader_left() {
   return fail(errc::session_lost, "the client is gone");

@@ -41,6 +41,9 @@ public:
     visible_ = std::move(frameworks);
   }
 
+  /// From now on, its records have no private values.
+  void hide_values();
+
   /// May move from the task. Returns false to stop.
   using task_visitor = std::function<bool(v1::Task& task, int64_t launched_ns)>;
 

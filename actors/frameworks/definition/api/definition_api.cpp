@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/external_volumes.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/security/private_values.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 
 namespace agora::service {
@@ -32,6 +33,10 @@ std::optional<http_response> parse_request_body(const http_request& request,
       json_object{{"message", is_yaml ? "Invalid YAML" : "Invalid JSON"},
                   {"details", text_of(body.error())}},
       400);
+  if (auto bad = text->find(hidden_value) != std::string::npos
+                   ? check_nothing_hidden(to_json(*body))
+                   : status{})
+    return kit::message_response(422, text_of(bad));
   warn_of_repeated_keys(*body, found);
   document = std::move(*body);
   return std::nullopt;

@@ -7,6 +7,7 @@
 #include "actors/frameworks/job/chronos/chronos_schedule.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/calendar/utc_time.hpp"
+#include "runtime/security/private_values.hpp"
 
 #include <numeric>
 
@@ -129,7 +130,10 @@ http_response search_jobs(job_call& call) {
   return list_adapted(call, Origin::CHRONOS, [&](const adapted_job& job) {
     const auto name = chronos_name_of(job.definition);
     const auto& task = job.definition.task();
-    const auto& command = task.args().empty() ? task.cmd() : task.args(0);
+    std::string command{hidden_value};
+    // A search would reveal it letter by letter.
+    if (sees_private_values(call.request.principal))
+      command = task.args().empty() ? task.cmd() : task.args(0);
     const bool matches = has(name, "name") && has(command, "command")
                          && (has(name, "any") || has(command, "any"));
     return matches && --offset < 0 && --limit >= 0 ? job_view(call, job)

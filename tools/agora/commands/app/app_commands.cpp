@@ -6,7 +6,6 @@
 #include "runtime/http/http_message.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/logs/logs_command.hpp"
-#include "tools/agora/commands/variable_values.hpp"
 
 namespace agora {
 
@@ -94,9 +93,8 @@ void add_app_commands(command& line, command& explain,
     .argument("INSTANCES", app.instances, "how many");
   changes(of_app(add(apps, "restart", restart_app,
                      "Replaces all instances, as an upgrade does.")));
-  add_show_values_flag(
-    of_app(add(apps, "versions", list_versions,
-               "Lists the versions, and what each one changed.")));
+  of_app(add(apps, "versions", list_versions,
+             "Lists the versions, and what each one changed."));
   changes(
     of_app(add(apps, "rollback", roll_back_app,
                "Returns to the previous version, or withdraws a canary.")))

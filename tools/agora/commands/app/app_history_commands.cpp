@@ -3,7 +3,6 @@
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
-#include "tools/agora/commands/variable_values.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/history_views.hpp"
 
@@ -197,10 +196,8 @@ tool_exit list_versions(const tool_settings& tool, const app_settings& app) {
     if (i + 1 < all.size())
       one.set("changes", changes_between(all[i + 1], all[i]));
   }
-  return tool.json()
-           ? print_json(json_object{{"versions", versions}})
-           : print_text(history_view(
-             hide_values_from_viewer(api, versions).items(), style_of(tool)));
+  return tool.json() ? print_json(json_object{{"versions", versions}})
+                     : print_text(history_view(versions, style_of(tool)));
 }
 
 tool_exit roll_back_app(const tool_settings& tool, const app_settings& app) {

@@ -6,7 +6,6 @@
 #include "runtime/base/words.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/job/job_invocation.hpp"
-#include "tools/agora/commands/variable_values.hpp"
 
 #include <algorithm>
 
@@ -189,9 +188,8 @@ void add_job_commands(command& line, command& explain,
               "their definitions in JSON or YAML; - for standard input");
   list.add("list", list_jobs, nullptr, "Lists the jobs, with their next times.")
     .argument("PREFIX", app.id, "only those whose ids begin so", false);
-  add_show_values_flag(
-    list.add("show", show_job, any,
-             "Shows a job, a backfill, or a run with its whole workflow."));
+  list.add("show", show_job, any,
+           "Shows a job, a backfill, or a run with its whole workflow.");
   list.with_parameters(list.with_wait(list.add_change(
     "run", run_job, a_job, "Runs a job now, and then those that follow it.")));
   add_backfill_commands(list);

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/commands/job/job_invocation.hpp"
-#include "tools/agora/commands/variable_values.hpp"
 #include "tools/agora/output/work/job_views.hpp"
 #include "tools/agora/output/work/service_views.hpp"
 
@@ -154,8 +153,6 @@ tool_exit list_jobs(job_invocation& call) {
 
 tool_exit show_job(job_invocation& call) {
   auto found = call.find_run_or_job();
-  if (found && !call.tool.json())
-    found = hide_values_from_viewer(call.api, std::move(*found));
   if (found ? (*found)["job"].is_null()
             : code_of(found.error()) != errc::not_found)
     return show_answer(call.tool, found, job_view);

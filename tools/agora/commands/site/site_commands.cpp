@@ -6,6 +6,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/owned_objects.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/security/private_values.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/demand_commands.hpp"
 #include "tools/agora/commands/site/site_applier.hpp"
@@ -86,6 +87,11 @@ tool_exit export_site(const tool_settings& tool, const app_settings& app,
   std::erase_if(objects, [](const site_object& one) {
     return !one.fields["labels"][owner_label].is_null();
   });
+  // Such an export would pass for a backup, and restore nothing.
+  for (const auto& object : objects)
+    if (auto bad = check_nothing_hidden(to_json(object.fields)))
+      return report(
+        fail(errc::permission_denied, object.id + ": " + text_of(bad)));
   std::ranges::move(master_objects(*facts), std::back_inserter(objects));
   std::ranges::move(volume_objects(*facts), std::back_inserter(objects));
   if (is_short)

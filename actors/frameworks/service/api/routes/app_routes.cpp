@@ -11,6 +11,7 @@
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/codec/extension_codec.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "runtime/security/private_values.hpp"
 
 #include <algorithm>
 
@@ -32,6 +33,10 @@ json_value judged_app_view(const api_call& call, const service_entry& service,
 template <class Entries>
 http_response list_matching(const api_call& call, const Entries& entries,
                             const app_embeds& embeds) {
+  // A search would reveal a command letter by letter.
+  if (!call.parameter("cmd").empty()
+      && !sees_private_values(call.request.principal))
+    return message_response(403, "Only an operator may search commands");
   auto passes = make_app_filter(call.parameter("id"), call.parameter("cmd"),
                                 call.parameter("label"));
   if (!passes)
