@@ -5,6 +5,7 @@
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/spare_descriptors.hpp"
 #include "runtime/http/http_connection.hpp"
+#include "runtime/security/plain_clients.hpp"
 #include "runtime/security/tls_acceptor.hpp"
 
 #include <fcntl.h>
@@ -108,9 +109,13 @@ private:
       state_.strangers.front()->close();
       has_room = true;
     }
+    auto refusal
+      = handshakes_ ? status{} : check_plain_client(socket.native_handle());
     auto client = std::make_shared<http_connection>(
       std::move(socket), state_, mailbox_, std::move(below), std::move(shown));
-    if (has_room)
+    if (has_room && refusal)
+      client->refuse(403, text_of(refusal));
+    else if (has_room)
       client->read_request();
     else if (state_.connections <= 2 * state_.options.connections)
       client->refuse(503, "Too many connections");

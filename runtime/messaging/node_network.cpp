@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/spare_descriptors.hpp"
+#include "runtime/security/plain_clients.hpp"
 #include "runtime/workers/worker_scheduler.hpp"
 
 #include <sys/eventfd.h>
@@ -225,10 +226,12 @@ void node_network::accept_all(const entrance& at) {
       return;
     if (is_needed_for_files(made.get(), "sessions"))
       continue;
-    if (at.handshakes)
+    if (at.handshakes) {
       at.handshakes->add(unique_fd{made.take()});
-    else
-      add_served(std::move(made), at.gateway, {});
+      continue;
+    }
+    connection_security security{.refusal = check_plain_client(made.get())};
+    add_served(std::move(made), at.gateway, std::move(security));
   }
 }
 

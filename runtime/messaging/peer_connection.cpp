@@ -63,9 +63,11 @@ peer_connection::peer_connection(caf::actor_system& system,
     served_(std::move(served)),
     node_(name_of(number)),
     security_(std::move(security)),
-    is_stranger_(security_.guard && !security_.shown.node
-                 && (security_.shown.is_encrypted
-                     || !security_.guard->options().allows_plaintext)),
+    is_stranger_(security_.guard
+                   ? !security_.shown.node
+                       && (security_.shown.is_encrypted
+                           || !security_.guard->options().allows_plaintext)
+                   : static_cast<bool>(security_.refusal)),
     stream_(
       std::move(socket), served_ && !greets_late() ? greeting() : std::string{},
       [this](bool awaits) {
@@ -322,6 +324,8 @@ status peer_connection::take_open(const parcel& one) {
   what.clear_principal();
   if (security_.guard)
     admit(one.channel, std::move(what), far);
+  else if (security_.refusal)
+    refuse(one.channel, security_.refusal);
   else
     ask_gateway(one.channel, std::move(what), far);
   return {};

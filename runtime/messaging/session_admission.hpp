@@ -17,7 +17,7 @@ struct connection_security {
   // On the side that was dialed.
   guard_ptr guard = {};
   peer_credential shown = {};
-  /// Why the peer's certificate is refused, if it is.
+  /// Why the peer's certificate is refused, or without a guard its user.
   status refusal = {};
 
   // On the side that has dialed; set if there is TLS.

@@ -28,6 +28,7 @@ inline constexpr std::array known_variables = std::to_array<std::string_view>({
   "AGORA_YES",
   // security
   "AGORA_ALLOW_PLAINTEXT",
+  "AGORA_ALLOW_USER",
   "AGORA_CA_FILE",
   "AGORA_CA_PEM",
   "AGORA_CERTIFICATE_TTL",

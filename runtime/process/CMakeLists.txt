@@ -8,5 +8,5 @@ agora_library(runtime/process
           shim/shim_watcher.cpp shim/shim_watcher_outcome.cpp user_lookup.cpp
           tree_usage.cpp device_filter.cpp shim/idle_shims.cpp
           listening_ports.cpp files/file_tree.cpp files/staged_tree.cpp
-          files/tree_stream.cpp files/upload_mark.cpp
+          files/tree_stream.cpp files/upload_mark.cpp socket_owner.cpp
   DEPENDS agora::runtime_base Threads::Threads)

@@ -9,7 +9,7 @@ agora_library(runtime/security
           audit_queue.cpp handshake_queue.cpp http_certificate.cpp
           revoked_servers.cpp security_counters.cpp served_names.cpp
           app_certificates.cpp relay_trust.cpp sha256_stream.cpp
-          project_access.cpp
+          project_access.cpp plain_clients.cpp
   DEPENDS agora::proto agora::runtime_base OpenSSL::SSL spdlog::spdlog
           Threads::Threads agora::runtime_contract)
 target_compile_options(agora_runtime_security PRIVATE ${AGORA_COLD_CODE})

@@ -81,8 +81,7 @@ class LocalClusterTest(LocalCluster):
         self.enterContext(registry(self.files, "127.0.0.1:5000"))
         copy(write_layout(self.files / "web", Cmd=["sh", "-c", SERVER]),
              "docker://127.0.0.1:5000/web")
-        with self.local() as printed:
-            self.assertIn("every user of this machine", printed)
+        with self.local():
             self.agora("secret", "set", "word", stdin="xyzzy")
         with self.local("--balancer"):
             self.assertIn("word", self.agora("secret", "list"))

@@ -5,6 +5,7 @@
 #include "runtime/messaging/public_host.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/child.hpp"
+#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 namespace agora {
@@ -27,6 +28,7 @@ void add_cluster_node_options(command& cmd, cluster_node_settings& settings,
                + ", if it differs");
   cmd.flag("--insecure-listen", settings.insecure_listen,
            "allow an address that other machines reach, without security");
+  add_allow_user_option(cmd, settings.allowed_users);
   cmd.option("--end-with-parent", settings.end_with_parent,
              "the process that started this one, by its id: end when it ends");
 }
@@ -43,6 +45,11 @@ status check_listen_host(const cluster_node_settings& settings,
            : check_listen_host(host, settings.insecure_listen);
 }
 
+status restrict_local_users(const cluster_node_settings& settings) {
+  return settings.insecure_listen ? status{}
+                                  : serve_only_users(settings.allowed_users);
+}
+
 int run_cluster_node(const cluster_node_settings& settings,
                      const std::string& kind, const start_cluster_node& start) {
   auto daemon = settings.node;
@@ -56,6 +63,8 @@ int run_cluster_node(const cluster_node_settings& settings,
         return fail(errc::shutting_down, "the parent has ended already");
       const auto& [host, asked_port] = settings.listens_at();
       if (auto err = check_listen_host(settings, host))
+        return err;
+      if (auto err = restrict_local_users(settings))
         return err;
       auto work_dir = make_work_directory(work_dir_of(settings, kind));
       if (!work_dir)

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace agora {
 
@@ -46,6 +47,7 @@ struct cluster_node_settings {
   listen_address listen_by_default;
   std::optional<node_address> advertise;
   bool insecure_listen = false;
+  std::vector<std::string> allowed_users;
   security_flags security;
   /// Of the HTTP API; unset: the default port on the host of `listen`.
   std::optional<listen_address> http_listen;
@@ -73,6 +75,10 @@ std::filesystem::path work_dir_of(const cluster_node_settings& settings,
 /// --insecure-listen.
 status check_listen_host(const cluster_node_settings& settings,
                          const std::string& host);
+
+/// Keeps the machine's other users out of the ports that have no security. With
+/// --insecure-listen they could come from another address anyway.
+status restrict_local_users(const cluster_node_settings& settings);
 
 /// Starts the actors of a node whose work directory is there, and opens its
 /// gate on `listener`: a port that was let go meanwhile might be another's.

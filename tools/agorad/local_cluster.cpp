@@ -13,6 +13,7 @@
 #include "tools/agorad/agent/resources_flag.hpp"
 #include "actors/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/key_files.hpp"
+#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <algorithm>
@@ -61,6 +62,8 @@ supervised_part part_of(const std::string& name,
     arguments.push_back(std::move(more));
   if (settings.insecure_listen)
     arguments.emplace_back("--insecure-listen");
+  for (const auto& user : settings.allowed_users)
+    arguments.push_back("--allow-user=" + user);
   if (settings.secure)
     for (auto& more : security_arguments(arguments.front(), work_dir))
       arguments.push_back(std::move(more));
@@ -145,6 +148,7 @@ void add_local_options(command& cmd, local_settings& settings) {
   add_http_certificate_options(cmd, settings.http_cert, settings.http_key);
   cmd.flag("--insecure-listen", settings.insecure_listen,
            "allow an address that other machines reach, without security");
+  add_allow_user_option(cmd, settings.allowed_users);
   cmd.option("--resources", settings.resources,
              "what each agent offers, as cpus:4;mem:1024; what is not named is "
              "detected");
@@ -296,7 +300,7 @@ status add_balancer(const local_settings& settings,
   return {};
 }
 
-/// Gives the masters the key for secrets, and warns.
+/// Gives the masters the key for secrets.
 void add_secrets_key(const std::filesystem::path& work_dir,
                      std::vector<supervised_part>& parts) {
   for (auto& part : parts)
@@ -304,9 +308,6 @@ void add_secrets_key(const std::filesystem::path& work_dir,
       part.arguments.insert(
         part.arguments.end(),
         {"--secrets-key-file", secrets_key_file_in(work_dir).string()});
-  std::fputs("agorad local: warning: every user of this machine can use this "
-             "cluster and its secrets; --secure prevents that\n",
-             stderr);
 }
 
 /// Where the number of masters is noted.

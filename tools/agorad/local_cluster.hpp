@@ -24,6 +24,7 @@ struct local_settings {
   std::filesystem::path work_dir;
   listen_address listen{{"127.0.0.1", 7050}};
   bool insecure_listen = false;
+  std::vector<std::string> allowed_users;
   bool is_root = false;
   bool secure = false;
   bool has_balancer = false;

@@ -14,6 +14,7 @@
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "tools/agorad/child.hpp"
+#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/services/acme_orders.hpp"
 #include "tools/agorad/services/host_directory.hpp"
@@ -38,8 +39,10 @@ status check_services_settings(const services_node_settings& settings) {
   const auto& common = settings.common;
   if (common.end_with_parent != 0 && !end_with_parent(common.end_with_parent))
     return fail(errc::shutting_down, "the parent has ended already");
-  return uses_tls() ? status{}
-                    : check_listen_host(common, common.listens_at().host);
+  if (uses_tls())
+    return {};
+  auto bad = check_listen_host(common, common.listens_at().host);
+  return bad ? bad : restrict_local_users(common);
 }
 
 /// A managed scheduler is named by its path, and listens on its task's port.
@@ -91,6 +94,10 @@ result<service::service_scope> scope_of(const services_node_settings& settings,
        std::to_string(settings.drain_timeout.count()) + "ms"};
   if (settings.common.insecure_listen)
     scope.tenant_command.emplace_back("--insecure-listen");
+  // Such tenants listen on this machine's loopback, so they have this release.
+  else if (!uses_tls())
+    for (const auto& user : with_sudo_user(settings.common.allowed_users))
+      scope.tenant_command.push_back("--allow-user=" + user);
   return scope;
 }
 
@@ -212,6 +219,7 @@ void add_services_options(command& cmd, services_node_settings& settings) {
              "address under which others reach the API, if it differs");
   cmd.flag("--insecure-listen", common.insecure_listen,
            "allow an address that other machines reach, without security");
+  add_allow_user_option(cmd, common.allowed_users);
   cmd.option("--end-with-parent", common.end_with_parent,
              "the process that started this one, by its id: end when it ends");
   add_client_security_options(cmd, common.security);
