@@ -4,6 +4,7 @@
 
 #include "actors/web/destinations.hpp"
 #include "actors/web/master_routes.hpp"
+#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/policy_fields.hpp"
 
@@ -276,6 +277,8 @@ status summarize_credentials(master_reader& reader, const exchange& asked,
     out.key("level").text(name_of(holder.level()));
     if (holder.has_project())
       out.key("project").text(holder.project());
+    if (auto node = node_of_token(holder); !node.empty())
+      out.key("node").text(node);
     out.key("role").text(holder.role()).key("host").text(holder.address());
     out.key("expires").number(static_cast<double>(holder.expires_ns()) / 1e9);
     out.end();

@@ -48,7 +48,6 @@ class LocalCluster(unittest.TestCase):
 
     @contextlib.contextmanager
     def local(self, *flags):
-        """Yields what it has printed at its start."""
         log = self.files / "log"
         with log.open("w") as out, subprocess.Popen(
             [BIN / "agorad", "local", "--agents=1", f"--work-dir={self.work}",
@@ -66,7 +65,7 @@ class LocalCluster(unittest.TestCase):
                 if "--balancer" in flags:
                     eventually(lambda: socket.create_connection(
                         ("127.0.0.1", 8000))).close()
-                yield log.read_text()
+                yield
             finally:
                 process.terminate()
 
@@ -96,8 +95,7 @@ class LocalClusterTest(LocalCluster):
             [path.name for path in self.work.rglob("*")
              if path.is_file() and b"xyzzy" in path.read_bytes()],
             ["index.html"])
-        with self.local("--balancer", "--secure") as printed:
-            self.assertNotIn("every user", printed)
+        with self.local("--balancer", "--secure"):
             for role in "*", "services":
                 self.agora("policy", "set", role, "--user-namespace")
             self.agora("app", "deploy", "-", "--wait", stdin=APP)

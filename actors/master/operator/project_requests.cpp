@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/project_requests.hpp"
 
+#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/resource_operations.hpp"
@@ -159,7 +160,7 @@ bool narrow_request(const project_view& view, ToolRequest& request) {
     }
     case ToolRequest::kSetSecret:
       return project.has_role(request.set_secret().role())
-             && project.has_secret(request.set_secret().name());
+             && project.has_secret(without_mark(request.set_secret().name()));
     case ToolRequest::kChangeResources:
       return view.has(request.change_resources());
     case ToolRequest::kSetTransfer: {

@@ -12,6 +12,7 @@
 #include "actors/master/operator/project_requests.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/private_values.hpp"
@@ -249,7 +250,7 @@ request_target target_of(const ToolRequest& request,
                : of_share(request.set_quota());
     case ToolRequest::kSetSecret:
       return {request.set_secret().role(),
-              request.set_secret().name()
+              without_mark(request.set_secret().name())
                 + (request.set_secret().has_value() ? "" : " (removed)")};
     case ToolRequest::kHttps:
       return {"", https::audit_text(request.https())};

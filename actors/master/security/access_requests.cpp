@@ -8,6 +8,7 @@
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/project_access.hpp"
@@ -33,6 +34,34 @@ bool is_listed_for(const project_scope& project,
          || (record.has_secret() && project.has_role(record.secret().role())
              && (project.has_secret(name)
                  || name.starts_with(backup_jobs::secret_prefix)));
+}
+
+/// Without its token, a scheduler or a balancer stops, and nothing says why.
+status check_not_of_node(const Principal& holder) {
+  auto node = node_of_token(holder);
+  if (node.empty())
+    return {};
+  return fail(
+    errc::conflict,
+    holder.name() + " is the cluster's own token, and `agorad " + node
+      + "` stops working without it. If it has leaked or its machine "
+        "is gone, use `agora token revoke --force`; repeating `agorad "
+        "init` or `join` on that machine then makes a new one");
+}
+
+/// For a request that replaces or removes the stored secret `name`.
+/// @param asked The name in the request, with its mark.
+status check_may_lose(const std::string& name, std::string_view asked) {
+  if (name.starts_with(backup_jobs::secret_prefix)
+      && !asked.starts_with(forced_mark))
+    return fail(errc::conflict,
+                "the secret " + name
+                  + " is a repository of backups, and the cluster may have the "
+                    "only copy of its password; use `agora repository add "
+                    "--replace` or `agora repository remove`");
+  if (asked.starts_with(only_new_mark))
+    return fail(errc::conflict, "the secret " + name + " exists already");
+  return {};
 }
 
 } // namespace
@@ -153,7 +182,8 @@ status create_token(const operator_call& call) {
 status revoke_credential(const operator_call& call) {
   if (auto bad = call.check_secure())
     return bad;
-  auto name = call.request.revoke();
+  auto is_forced = call.request.revoke().starts_with(forced_mark);
+  auto name = without_mark(call.request.revoke());
   const auto& access = call.context.state.access();
   // Any name can be revoked, so a mistyped id would pass for a revocation.
   if (constexpr std::string_view listed = "token:";
@@ -173,6 +203,8 @@ status revoke_credential(const operator_call& call) {
     if (stored->token().has_login())
       change.add_put()->set_revoked(revoked_person_prefix
                                     + stored->token().login().subject());
+    if (!is_forced)
+      bad = check_not_of_node(stored->token().principal());
     auto is_lasting_admin = [](const auto& entry) {
       const auto& holder = entry.second.token().principal();
       return holder.level() == Principal::ADMIN && !holder.has_expires_ns();
@@ -215,7 +247,7 @@ status set_secret(const operator_call& call) {
   const auto& key
     = settings.authority ? settings.authority->key() : *settings.secrets_key;
   const auto& wanted = call.request.set_secret();
-  const std::string name{plain_secret_name(wanted.name())};
+  const std::string name{plain_secret_name(without_mark(wanted.name()))};
   auto bad = check_role_path(wanted.role());
   if (!is_token(name, "._-/", 255))
     bad = bad_request("a secret's name has up to 255 letters, digits and ._-/");
@@ -230,12 +262,14 @@ status set_secret(const operator_call& call) {
   if (wanted.has_value() && !bad)
     secret.set_sealed(
       key.seal(secret_context(wanted.role(), name), wanted.value()));
+  const auto* stored
+    = call.context.state.access().find_secret(wanted.role(), name);
   // A script that sets the same value again must not make its apps look
   // outdated.
-  if (const auto* stored
-      = call.context.state.access().find_secret(wanted.role(), name);
-      stored != nullptr && stored->sealed() == secret.sealed())
+  if (stored != nullptr && stored->sealed() == secret.sealed())
     change.clear_put();
+  else if (stored != nullptr && !bad)
+    bad = check_may_lose(name, wanted.name());
   return bad ? bad : propose_access(call, std::move(change));
 }
 

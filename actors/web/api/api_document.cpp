@@ -100,8 +100,8 @@ private:
       parameters.push_back(
         parameter("limit", "query", of_type("integer").set("minimum", 0)));
     }
-    if (has_dry_run(route))
-      parameters.push_back(parameter("dry_run", "query", of_type("boolean")));
+    for (const auto& name : switches_of(route))
+      parameters.push_back(parameter(name, "query", of_type("boolean")));
     if (route.method() != "GET")
       parameters.push_back(
         parameter("Idempotency-Key", "header", of_type("string")));

@@ -6,6 +6,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -112,7 +113,7 @@ status check_query(const api_route& route,
     auto found = std::ranges::find(all, name, &route_parameter::name);
     auto is_paging
       = !route.page_keys.empty() && (name == "after" || name == "limit");
-    if (name == "dry_run" && has_dry_run(route)) {
+    if (std::ranges::count(switches_of(route), name) > 0) {
       if (value != "true" && value != "false")
         return bad_parameter(name, "is true or false");
     } else if (!is_paging
@@ -140,6 +141,13 @@ status bind_message(const std::vector<route_parameter>& all,
   return {};
 }
 
+/// What the switches put before the name of a secret or a token.
+std::string mark_of(const http_fields& query) {
+  if (field_value(query, "only_new") == "true")
+    return std::string{only_new_mark};
+  return std::string{field_value(query, "force") == "true" ? forced_mark : ""};
+}
+
 } // namespace
 
 const field_type* plain_field(const field_type* field) {
@@ -150,9 +158,15 @@ const field_type* plain_field(const field_type* field) {
            : field;
 }
 
-bool has_dry_run(const api_route& route) {
-  const auto* row = row_of(route);
-  return row != nullptr && row->has_forecast;
+std::vector<std::string> switches_of(const api_route& route) {
+  std::vector<std::string> names;
+  if (const auto* row = row_of(route); row != nullptr && row->has_forecast)
+    names.emplace_back("dry_run");
+  if (route.row == "set_secret" || route.row == "revoke")
+    names.emplace_back("force");
+  if (route.row == "set_secret" && route.method() == "PUT")
+    names.emplace_back("only_new");
+  return names;
 }
 
 std::vector<route_parameter> parameters_of(const api_route& route) {
@@ -205,7 +219,8 @@ bind_request(const api_route& route, const std::vector<std::string>& captures,
   const auto* type = request_type(route);
   if (type == nullptr) {
     access->SetString(&request, row_field(route),
-                      std::string{route.preset} + join_words(captures, ""));
+                      mark_of(query).append(route.preset)
+                        + join_words(captures, ""));
     if (auto bad = bind_body(request, all, body))
       return bad;
     return request;
@@ -225,6 +240,8 @@ bind_request(const api_route& route, const std::vector<std::string>& captures,
     access->SetString(&request, row_field(route), root->SerializeAsString());
   else
     access->MutableMessage(&request, row_field(route))->MergeFrom(*root);
+  if (request.has_set_secret())
+    request.mutable_set_secret()->mutable_name()->insert(0, mark_of(query));
   return request;
 }
 

@@ -25,8 +25,9 @@ std::vector<route_parameter> parameters_of(const api_route& route);
 /// The field itself, or the text of an id such as AgentID.
 const field_type* plain_field(const field_type* field);
 
-/// Whether the route may be asked with dry_run=true.
-bool has_dry_run(const api_route& route);
+/// The parameters of the query that are true or false, and no field of the
+/// row's request: dry_run, force and only_new.
+std::vector<std::string> switches_of(const api_route& route);
 
 bool needs_body(const api_route& route);
 

@@ -3,6 +3,8 @@
 #include "tools/agorad/setup/cluster_access.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/guarded_changes.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/security/certificates.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/private_file.hpp"
@@ -76,9 +78,16 @@ status cluster_access::revoke_named(const std::string& name) const {
       return page.error();
     for (const auto& record : page->access().records()) {
       const auto& holder = record.token().principal();
+      if (holder.name() != name)
+        continue;
+      static_assert(this_release == 25, "only 0.24 needs the first request");
       session::ToolRequest request;
       request.set_revoke(holder.id());
-      if (auto bad = holder.name() == name ? change(request) : status{})
+      auto bad = change(request);
+      request.mutable_revoke()->insert(0, forced_mark);
+      if (code_of(bad) == errc::conflict)
+        bad = change(request);
+      if (bad)
         return bad;
     }
     query.set_after(page->access().next());

@@ -3,6 +3,8 @@
 #include "tools/agora/commands/access/access_commands.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/guarded_changes.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
@@ -35,6 +37,21 @@ tool_exit access_call::change(session::ToolRequest request,
   if (!answer)
     return report(answer.error());
   return tool.json() ? print_json(answer->done()) : print_text(done + "\n");
+}
+
+tool_exit access_call::force(session::ToolRequest request,
+                             const std::string& done) {
+  static_assert(this_release == 25, "only 0.24 needs the first request");
+  auto answer = cluster.ask(request);
+  if (answer)
+    return tool.json() ? print_json(answer->done()) : print_text(done + "\n");
+  if (code_of(answer.error()) != errc::conflict)
+    return report(answer.error());
+  auto* name = request.has_revoke()
+                 ? request.mutable_revoke()
+                 : request.mutable_set_secret()->mutable_name();
+  name->insert(0, forced_mark);
+  return change(std::move(request), done);
 }
 
 result<session::AccessRecords>
@@ -155,9 +172,11 @@ struct access_builder {
       .flag("--all", with.all,
             "also those of schedulers and executors, and the certificates of "
             "nodes");
-    add(token, "revoke", revoke_token,
-        "Revokes a token, and ends its sessions.")
-      .argument("ID", with.name, "its id, or the token itself");
+    auto& ending = add(token, "revoke", revoke_token,
+                       "Revokes a token, and ends its sessions.");
+    ending.argument("ID", with.name, "its id, or the token itself");
+    ending.flag("--force", with.force,
+                "also if a scheduler or a balancer of the cluster uses it");
     auto& revoke = add(
       line.subcommand("node", "Manages the certificates of nodes."), "revoke",
       revoke_node, "Revokes a node's certificate, and ends its sessions.");

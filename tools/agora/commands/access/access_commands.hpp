@@ -25,6 +25,7 @@ struct access_settings {
   bool by_sso = false;
   bool invites = false;
   bool all = false;
+  bool force = false;
 
   std::vector<std::string> users;
   std::vector<std::string> host_paths;
@@ -60,6 +61,9 @@ struct access_call {
 
   /// Asks for a change, and prints `done`.
   tool_exit change(session::ToolRequest request, const std::string& done);
+
+  /// The same for a secret or a revocation that the masters would refuse.
+  tool_exit force(session::ToolRequest request, const std::string& done);
 
   /// All pages of a list, within role().
   result<session::AccessRecords>

@@ -44,7 +44,8 @@ tool_exit send_revocation(access_call& call, const std::string& id,
     std::fputs("warning: a master has the cluster key; remove it with `agora "
                "masters remove`, and run `agora security rotate`\n",
                stderr);
-  return call.change(std::move(request), done);
+  return call.with.force ? call.force(std::move(request), done)
+                         : call.change(std::move(request), done);
 }
 
 /// Lets this process reach `masters` with the invitation.

@@ -3,6 +3,7 @@
 #include "runtime/backup/repository_flags.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/release.hpp"
 #include "tools/agora/commands/backup/backup_commands.hpp"
 #include "tools/agora/commands/secret_commands.hpp"
 #include "tools/agora/output/access_views.hpp"
@@ -37,7 +38,7 @@ tool_exit store_repository(access_call& call, const repository_flags& flags,
   if (!all)
     return report(all.error());
   auto subject = "repository " + flags.name + " of role " + *role;
-  // The cluster may have the only copy of its password.
+  static_assert(this_release == 25, "later masters refuse this themselves");
   for (const auto& one : all->records())
     if (value && !flags.replaces && one.secret().role() == *role
         && one.secret().name() == flags.name)
@@ -48,13 +49,13 @@ tool_exit store_repository(access_call& call, const repository_flags& flags,
   secret.set_name(backup_jobs::secret_prefix + flags.name);
   if (value)
     secret.set_value(*value);
-  return call.change(std::move(request),
-                     subject
-                       + (value
-                            ? " is stored; `agora volume backup APP` tests it. "
-                              "Keep its password outside of this cluster too"
-                            : " is removed; its backups stay, and apps that "
-                              "name it get no new ones"));
+  auto done = subject
+              + (value ? " is stored; `agora volume backup APP` tests it. "
+                         "Keep its password outside of this cluster too"
+                       : " is removed; its backups stay, and apps that name it "
+                         "get no new ones");
+  return value && !flags.replaces ? call.change(std::move(request), done)
+                                  : call.force(std::move(request), done);
 }
 
 tool_exit add_repository(access_call& call, const repository_flags& flags) {

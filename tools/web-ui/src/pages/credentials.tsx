@@ -16,6 +16,8 @@ interface Credential {
   level: string;
   role: string;
   project?: string;
+  /** Set if the cluster's own node of this kind uses it. */
+  node?: string;
   host: string;
   expires: number;
 }
@@ -30,6 +32,19 @@ async function loadCredentials(all: string) {
     after = page.next;
   } while (after);
   return found;
+}
+
+function Revoke({id, name, node}: Credential) {
+  if (node) {
+    return <span class="muted" title={`agorad ${node} needs this token`}>
+      {"Agora's own"}
+    </span>;
+  }
+  return <Action label="Revoke" title={`Revoke ${name || id}?`} danger
+    change={() => change("DELETE", `tokens/${encodePath(id)}`)}>
+    <p>Whoever uses {id} loses access at once, even if that is you. It cannot be
+      undone.</p>
+  </Action>;
 }
 
 export function Credentials() {
@@ -54,12 +69,8 @@ export function Credentials() {
           {name: "Expires", width: 17,
             text: (one) => one.expires ? dateTime(one.expires) : "–"},
           all ? {name: "Host", width: 12, text: (one) => one.host || "–"}
-            : {name: "", width: 11, cell: ({id, name}) => <Action key={id}
-              label="Revoke" title={`Revoke ${name || id}?`} danger
-              change={() => change("DELETE", `tokens/${encodePath(id)}`)}>
-              <p>Whoever uses {id} loses access at once, even if that is you. It
-                cannot be undone.</p>
-            </Action>},
+            : {name: "", width: 11,
+              cell: (token) => <Revoke key={token.id} {...token}/>},
         ]}/>}</Loaded>
     </Card>
   </>;

@@ -14,18 +14,22 @@ import {parameter} from "../route";
 
 interface Secret {name: string, role: string}
 
-function routeOf({name, role}: Secret): string {
-  return withQuery(`secrets/${encodePath(name)}`, {role});
+function routeOf({name, role}: Secret, switches = {}): string {
+  return withQuery(`secrets/${encodePath(name)}`, {role, ...switches});
 }
 
-async function setSecret(fields: FormData, secret: Secret = {
-  name: String(fields.get("name")), role: String(fields.get("role") ?? "")}) {
+function routeOfNew(fields: FormData): string {
+  return routeOf({name: String(fields.get("name")),
+    role: String(fields.get("role") ?? "")}, {only_new: "true"});
+}
+
+async function setSecret(fields: FormData, route: string) {
   const text = String(fields.get("value"));
   const file = fields.get("file") as File;
   if (!text === !file.name) {
     throw new Error("Type the value, or else choose a file.");
   }
-  await change("PUT", routeOf(secret),
+  await change("PUT", route,
     new Uint8Array(await (text ? new Blob([text]) : file).arrayBuffer()));
 }
 
@@ -41,9 +45,19 @@ function ValueFields() {
 }
 
 function Actions({secret}: {secret: Secret}) {
+  if (secret.name.startsWith("repositories/")) {
+    return <Action label="Remove" title={`Remove ${secret.name}?`} danger
+      change={() => change("DELETE", routeOf(secret, {force: "true"}))}>
+      <p>This is a repository of backups. Apps that name it get no new ones, and
+        without a copy of its password none can be restored. To change it,
+        run <code>agora repository add --replace</code>.</p>
+    </Action>;
+  }
   return <span class="row">
     <Action label="Replace" title={`Replace ${secret.name}`}
-      change={(_, fields) => setSecret(fields, secret)}><ValueFields/></Action>
+      change={(_, fields) => setSecret(fields, routeOf(secret))}>
+      <ValueFields/>
+    </Action>
     <Action label="Remove" title={`Remove ${secret.name}?`} danger
       change={() => change("DELETE", routeOf(secret))}>
       <p>Tasks that name it can no longer start. It cannot be undone.</p>
@@ -59,7 +73,7 @@ export function Secrets() {
   return <>
     <Heading title="Secrets">
       {operate && <Action label="Set secret" title="Set a secret" primary
-        change={(_, fields) => setSecret(fields)}>
+        change={(_, fields) => setSecret(fields, routeOfNew(fields))}>
         <Field label="Name"><input name="name" required autocomplete="off"
           defaultValue={project && `${project.slice(1)}/`}/></Field>
         <TenantField none="None"/>

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 // Variables often hold passwords, so their values stay off the screen until the
-// user asks. This is no permission: the API gives them to every viewer.
+// user asks. A viewer never gets them: the servers hide them.
 import {type ComponentChildren as Children, createContext} from "preact";
 import {useContext, useState} from "preact/hooks";
 
