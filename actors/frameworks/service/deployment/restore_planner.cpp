@@ -57,8 +57,8 @@ bool only_deletes(const service_table& table, const deployment* lock) {
 
 /// A restore must ask for the sizes that the volumes had. The definition's are
 /// smaller after a rollback, and larger after a growth that found no room.
-/// Of instances that differ, the smallest counts: data that finds no room
-/// expires.
+/// Of instances that differ, the largest counts: the others return with their
+/// own sizes, and then grow. The size of a mount disk is only a minimum.
 void use_reserved_sizes(const service_table& table, Spec& spec) {
   for (int i = 0; i < spec.app().container().volumes_size(); ++i) {
     std::set<uint32_t> sizes;
@@ -71,9 +71,11 @@ void use_reserved_sizes(const service_table& table, Spec& spec) {
         sizes.insert(std::max(size, 1U));
     }
     const auto& defined = spec.app().container().volumes(i).persistent();
-    if (!sizes.empty()
-        && (defined.type() != "mount" || *sizes.begin() < defined.size()))
-      set_volume_size(spec, i, *sizes.begin());
+    if (!sizes.empty())
+      set_volume_size(spec, i,
+                      defined.type() == "mount"
+                        ? std::min(*sizes.begin(), defined.size())
+                        : *sizes.rbegin());
   }
 }
 

@@ -225,6 +225,36 @@ void reorder_volumes(const service_table& table, const Spec& before,
   set_volumes(after, carrier.list);
 }
 
+bool is_mounted_at(const Pod& pod, const std::string& name,
+                   const std::string& path) {
+  for (const auto& container : pod.containers())
+    for (const auto& mount : container.volume_mounts())
+      if (mount.name() == name && mount.mount_path() == path)
+        return true;
+  return false;
+}
+
+/// The tasks of a pod show where its volumes are mounted, but not their names.
+/// In another order, volumes of one size would get each other's data.
+void require_inferred_order(const Spec& before, const Spec& after,
+                            findings& found) {
+  const auto& known = volumes_defined_in(before);
+  const auto& listed = volumes_defined_in(after);
+  if (!after.has_pod() || listed.size() < 2)
+    return;
+  for (int i = 0; i < std::min(known.size(), listed.size()); ++i) {
+    const auto& name = listed[i].container_path();
+    const auto& path = known[i].container_path();
+    found.require(path.empty() || path == name
+                    || is_mounted_at(after.pod(), name, path),
+                  volumes_field,
+                  "the volume that '" + after.app().id() + "' has mounted at "
+                    + path + " must be number " + std::to_string(i + 1)
+                    + " of its persistent volumes, until its lost definition "
+                      "is deployed");
+  }
+}
+
 /// A task shows too little of a lost definition to follow a change of volumes.
 void require_inferred_volumes(const Spec& before, Spec& after,
                               findings& found) {
@@ -234,6 +264,7 @@ void require_inferred_volumes(const Spec& before, Spec& after,
       *ordered.Add() = volumes_defined_in(after)[*index];
   if (ordered.size() == volumes_defined_in(after).size())
     set_volumes(after, ordered);
+  require_inferred_order(before, after, found);
   found.require(
     std::ranges::equal(
       complete_inferred(before, after.app()).container().volumes(),

@@ -53,13 +53,12 @@ void set_place(ReservationRecord& record, const v1::Offer& offer) {
 }
 
 void keep_disk_volumes(ReservationRecord& record) {
-  auto is_on_disk = [](const v1::Resource& part) {
-    return part.disk().has_source() && part.disk().has_persistence();
-  };
-  if (record.disk_volumes().empty())
-    for (const auto& part : record.resources())
-      if (is_on_disk(part))
-        *record.add_disk_volumes() = part;
+  if (record.resources().empty())
+    return;
+  record.clear_disk_volumes();
+  for (const auto& part : record.resources())
+    if (part.disk().has_persistence())
+      *record.add_disk_volumes() = part;
 }
 
 resource_tag kept_disk_volume(const ReservationRecord& record,

@@ -49,7 +49,8 @@ void set_volume_size(Spec& spec, int index, uint32_t mib);
 /// Sets the record's `place` to the agent of `offer`.
 void set_place(ReservationRecord& record, const v1::Offer& offer);
 
-/// Sets `disk_volumes`, before the record's resources are cleared.
+/// Notes each volume's disk and size in `disk_volumes`, before the record's
+/// resources are cleared. Up to 0.24, those on the root disk were left out.
 void keep_disk_volumes(ReservationRecord& record);
 
 /// The volume with this id among `disk_volumes`; else the empty tag.

@@ -113,6 +113,22 @@ resources with_defined_paths(const resources& amount, const App& app,
   });
 }
 
+/// The agent may have no room for more than a volume had at its deletion.
+Spec with_kept_sizes(Spec spec, const std::string& id,
+                     const ReservationRecord& record) {
+  for (int i = 0; i < spec.app().container().volumes_size(); ++i) {
+    if (spec.app().container().volumes(i).persistent().type() == "mount")
+      continue;
+    auto kept = kept_disk_volume(record, volume_id_of(id, i));
+    if (kept.volume() != nullptr)
+      set_volume_size(
+        spec, i, static_cast<uint32_t>(kept.volume()->size.milli() / 1000));
+    else if (is_added_volume(record, i))
+      set_volume_size(spec, i, 1);
+  }
+  return spec;
+}
+
 } // namespace
 
 std::vector<wire_operation> plan_new_reservation(const Spec& spec,
@@ -164,9 +180,10 @@ plan_return(const Spec& spec, const std::string& id,
 }
 
 std::vector<v1::Offer::Operation>
-plan_volume_restore(const Spec& spec, const v1::Offer& offer,
+plan_volume_restore(const Spec& defined, const v1::Offer& offer,
                     const std::string& id, const ReservationRecord& record,
                     const resources& parts, kit::offer_balance& balance) {
+  const auto spec = with_kept_sizes(defined, id, record);
   auto left = balance;
   auto rest = parts.minus_saturated(only_volumes(parts));
   left.add(stripped(rest, 1));

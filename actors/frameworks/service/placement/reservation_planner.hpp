@@ -38,7 +38,7 @@ plan_return(const Spec& spec, const std::string& id,
 /// fit.
 /// @param parts What the offer has of the reservation already.
 std::vector<v1::Offer::Operation>
-plan_volume_restore(const Spec& spec, const v1::Offer& offer,
+plan_volume_restore(const Spec& defined, const v1::Offer& offer,
                     const std::string& id, const ReservationRecord& record,
                     const resources& parts, kit::offer_balance& balance);
 

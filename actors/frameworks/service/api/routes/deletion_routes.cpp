@@ -158,7 +158,8 @@ std::string explain_restore(const api_call& call, const std::string& id) {
              "`agora app wipe` starts it anew.";
   std::string disks;
   for (const auto& volume : record.disk_volumes())
-    disks += (disks.empty() ? ", on " : " and ") + disk_name_of(volume);
+    if (volume.disk().has_source())
+      disks += (disks.empty() ? ", on " : " and ") + disk_name_of(volume);
   if (record.resources().empty())
     return start
            + "is restored when that agent has set the data aside, and is "

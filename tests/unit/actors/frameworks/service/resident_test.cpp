@@ -1,5 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/service/deployment/volume_changes.hpp"
+#include "runtime/resources/reservations.hpp"
+#include "runtime/resources/resource_operations.hpp"
 #include "tests/unit/actors/frameworks/service/resident_fixture.hpp"
 
 namespace agora::service {
@@ -340,6 +343,70 @@ TEST_F(ResidentTest, AGrowthIsAskedForAgainAfterAFailover) {
     std::ranges::any_of(all_calls, &v1::scheduler::Call::has_grow_volume));
   EXPECT_THAT(killed, IsEmpty());
   EXPECT_THAT(explanation_of("/db"), HasSubstr("has yet to grow to 20 MiB"));
+}
+
+TEST_F(ResidentTest, EachDeletedVolumeReturnsWithItsOwnSize) {
+  auto sizes = [&] {
+    std::multiset<int64_t> mib;
+    for (const auto& tag : volumes_of(total))
+      mib.insert(tag.volume()->size.milli() / 1000);
+    return mib;
+  };
+  auto offer_repeatedly = [&] {
+    for (int i = 0; i < 4; ++i, pass(5000))
+      offer_agent();
+  };
+  create("'instances':2,");
+  offer_repeatedly();
+  ASSERT_EQ(sizes(), (std::multiset<int64_t>{10, 10}));
+  ASSERT_EQ(
+    request("PUT", "/v2/apps/db?force=true", "{'volumes':{'data':60}}").status,
+    200);
+  // The agent has room for only one of them to grow.
+  const auto grown = volumes_of(total).front();
+  delayed = plan_volume_growth(grown, scalar_amount::of_milli(60'000));
+  apply_delayed();
+  v1::scheduler::Event event;
+  auto& growth = *event.mutable_volume_grown();
+  growth.mutable_call()->set_persistence_id(grown.volume()->id);
+  growth.mutable_volume()->mutable_scalar()->set_value(60);
+  handle(event);
+  request("DELETE", "/v2/apps/db?force=true");
+  offer_repeatedly();
+  ASSERT_EQ(total, whole);
+  fail_over();
+  ASSERT_EQ(request("POST", "/agora/restore/db").status, 200);
+  offer_repeatedly();
+  EXPECT_EQ(sizes(), (std::multiset<int64_t>{10, 60}));
+}
+
+TEST(InferredVolumesTest, APodsVolumesMustKeepTheirMountPaths) {
+  auto errors_for = [](const std::vector<std::string>& names) {
+    Spec before;
+    Spec after;
+    before.set_inferred(true);
+    before.mutable_pod();
+    auto& container = *after.mutable_pod()->add_containers();
+    auto add = [](Spec& spec, const std::string& name) {
+      auto& volume = *spec.mutable_app()->mutable_container()->add_volumes();
+      volume.set_container_path(name);
+      volume.mutable_persistent()->set_size(10);
+    };
+    add(before, "/srv/rows");
+    add(before, "/srv/log");
+    for (const auto& name : names) {
+      add(after, name);
+      auto& mount = *container.add_volume_mounts();
+      mount.set_name(name);
+      mount.set_mount_path("/srv/" + name);
+    }
+    const service_context context{1};
+    findings found;
+    carry_volumes(context.table, before, after, 1, found);
+    return found.errors.size();
+  };
+  EXPECT_EQ(errors_for({"rows", "log"}), 0U);
+  EXPECT_EQ(errors_for({"log", "rows"}), 2U);
 }
 
 TEST_F(ResidentTest, AnAddedVolumeIsCreatedOnlyOnce) {
