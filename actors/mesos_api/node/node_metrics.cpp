@@ -225,7 +225,7 @@ constexpr auto metric_rules = std::to_array<metric_rule>({
   {"lending/evictions", "", "agora_agent_evictions_total", nullptr,
    "Borrowers that were evicted for memory."},
   {"firewall/guarded_ports", "", "agora_agent_guarded_ports", nullptr,
-   "Assigned host ports that task-ports restricts."},
+   "Ports that task-ports restricts."},
   {"firewall/problems", "", "agora_agent_firewall_problems", nullptr,
    "Packet rules that are not in force."},
   {"firewall/restorations", "", "agora_agent_rule_restorations_total", nullptr,
