@@ -27,10 +27,12 @@ local function keep_only_own_address(is_trusted)
 end
 
 -- $agora_trusted is "1" for a balancer in front, and undefined without any.
--- $agora_strict is defined if no client may choose the address that apps see.
+-- Unless $agora_strict is "0", no client may choose the address that apps see.
 function M.set_headers()
   local var = ngx.var
-  if var.agora_strict then keep_only_own_address(var.agora_trusted == "1") end
+  if var.agora_strict ~= "0" then
+    keep_only_own_address(var.agora_trusted == "1")
+  end
   if var.agora_trusted == "1" then
     local proto = var.http_x_forwarded_proto
     var.agora_proto = proto or var.scheme

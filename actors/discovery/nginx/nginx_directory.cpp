@@ -66,7 +66,7 @@ std::string worker_user_line() {
 
 std::string forwarding_lines(const std::vector<std::string>& trusted_proxies,
                              bool is_strict) {
-  std::string lines = is_strict ? "  geo $agora_strict { default 1; }\n" : "";
+  std::string lines = is_strict ? "" : "  geo $agora_strict { default 0; }\n";
   if (trusted_proxies.empty())
     return lines;
   lines += fmt::format("  geo {}$agora_trusted {{ default 0; {} 1; }}\n",

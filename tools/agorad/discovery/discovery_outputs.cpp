@@ -186,8 +186,8 @@ status check_output_settings(const discovery_node_settings& settings) {
      "--https-listen, --certificates and --service-host need --haproxy"},
     {!haproxy && settings.ipv6, "--ipv6 needs --haproxy"},
     {settings.strict_forwarding.value_or(false) && !haproxy && !own_nginx,
-     "--strict-forwarding needs --haproxy or --nginx; in an existing nginx, "
-     "set $agora_strict"},
+     "--strict-forwarding needs --haproxy or --nginx; an existing nginx is "
+     "strict unless $agora_strict is 0"},
     {settings.access_log_mib > 0 && settings.access_log_mib < 8,
      "--access-log-mib must be 0, or at least 8"},
     {settings.https_listen && settings.certificates.empty()
