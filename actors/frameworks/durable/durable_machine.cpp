@@ -43,7 +43,7 @@ status durable_machine::load(const std::string& key, const std::string& value) {
     return fail(errc::store_corrupt,
                 "the scheduler cannot read its key " + key + ": " + why);
   };
-  state_.count(key, value.size());
+  state_.reserve(key, value.size());
   if (!key.starts_with(data_prefix))
     return (key.starts_with(owned_prefix)
               ? owned_.load(key.substr(owned_prefix.size() - 1), value)

@@ -12,24 +12,22 @@ namespace {
 constexpr size_t value_bytes_limit = size_t{256} << 10;
 /// A write counts 64 bytes more, so this also limits their number.
 constexpr size_t change_bytes_limit = size_t{2} << 20;
+static_assert(change_bytes_limit + value_bytes_limit
+              <= kit::atomic_change_limit.bytes);
 
 size_t charge_of(const std::string& key, size_t value_bytes) {
   // A task's record grows when it is placed, and that write is never refused.
   constexpr size_t launch_bytes = 512;
-  return key.size() + value_bytes
-         + (key.starts_with(task_prefix) ? launch_bytes : 0);
+  return value_bytes + (key.starts_with(task_prefix) ? launch_bytes : 0);
 }
 
 } // namespace
 
-void state_writer::count(const std::string& key,
-                         std::optional<size_t> value_bytes) {
-  auto entry = sizes_.try_emplace(key).first;
-  bytes_ -= entry->second;
-  entry->second = value_bytes ? charge_of(key, *value_bytes) : 0;
-  bytes_ += entry->second;
-  if (!value_bytes)
-    sizes_.erase(entry);
+void state_writer::reserve(const std::string& key, size_t value_bytes) {
+  // The parts of a larger value have been counted under their own keys.
+  auto& budget = commits_.budget();
+  budget.count(
+    key, charge_of(key, std::min(value_bytes, budget.value_bytes_limit())));
 }
 
 void state_writer::transact(const std::function<void()>& change) {
@@ -56,28 +54,18 @@ status state_writer::check(const std::string& key,
   if (commits_.bytes() - *began_at_ > change_bytes_limit)
     return fail(errc::limit_reached,
                 "one callback has changed over 2 MiB; continue in wake()");
-  if (!value_bytes)
-    return {};
-  auto old = sizes_.find(key);
-  auto before = old != sizes_.end() ? old->second : 0;
-  auto after = charge_of(key, *value_bytes);
-  if ((before == 0 && sizes_.size() >= limits_.keys)
-      || (after > before && bytes_ + after - before > limits_.bytes))
+  if (value_bytes
+      && !commits_.budget().can_store(key, charge_of(key, *value_bytes)))
     return fail(errc::limit_reached, "the framework's state is full");
   return {};
 }
 
 void state_writer::write(std::string key, std::optional<std::string> value) {
-  count(key, value ? std::optional{value->size()} : std::nullopt);
-  commits_.write(std::move(key), std::move(value));
-}
-
-double state_writer::fullness() const {
-  auto share = [](size_t used, size_t limit) {
-    return static_cast<double>(used) / static_cast<double>(limit);
-  };
-  return std::max(share(sizes_.size(), limits_.keys),
-                  share(bytes_, limits_.bytes));
+  if (!value)
+    return commits_.write(std::move(key), std::nullopt);
+  auto value_bytes = value->size();
+  commits_.write(key, std::move(value));
+  reserve(key, value_bytes);
 }
 
 } // namespace agora::durable

@@ -5,14 +5,12 @@
 #include "actors/frameworks/kit/commit_queue.hpp"
 #include "runtime/base/result.hpp"
 
-#include <unordered_map>
-
 namespace agora::durable {
 
 inline constexpr std::string_view data_prefix = "data/";
 inline constexpr std::string_view task_prefix = "task/";
 
-/// The defaults are the masters'.
+/// The scheduler's own. The masters' limits hold if they are lower.
 struct state_limits {
   size_t keys = 1'000'000;
   size_t bytes = size_t{512} << 20;
@@ -22,12 +20,12 @@ struct state_limits {
 /// refusal would end this scheduler, and each successor that repeats the write.
 class state_writer {
 public:
-  explicit state_writer(state_limits limits) : limits_(limits) {
-    // nop
+  explicit state_writer(state_limits limits) {
+    commits_.budget().set_own_limit({limits.keys, limits.bytes});
   }
 
-  /// Counts a stored key; one without a size is gone.
-  void count(const std::string& key, std::optional<size_t> value_bytes);
+  /// Adds the room that a stored key may need later.
+  void reserve(const std::string& key, size_t value_bytes);
 
   /// Runs `change` as one transaction.
   void transact(const std::function<void()>& change);
@@ -38,11 +36,13 @@ public:
   void write(std::string key, std::optional<std::string> value);
 
   /// The share of the tighter limit that is used.
-  double fullness() const;
+  double fullness() const {
+    return commits_.budget().fullness();
+  }
 
   /// The last quarter is kept for the results of work that was accepted.
   bool takes_new_work() const {
-    return fullness() < 0.75;
+    return !commits_.budget().check_new_work();
   }
 
   kit::commit_queue& commits() {
@@ -50,10 +50,7 @@ public:
   }
 
 private:
-  state_limits limits_;
   kit::commit_queue commits_;
-  std::unordered_map<std::string, size_t> sizes_;
-  size_t bytes_ = 0;
   /// The size of the queue when the running transaction began.
   std::optional<size_t> began_at_;
 };

@@ -225,7 +225,7 @@ std::string waiting_reason(const job_parts& parts, const std::string& run) {
     case run_plan::step::launch:
       return parts.queue.is_at_limit()
                ? "waits because the scheduler is at its limit of "
-                   + std::to_string(context.limits.attempts) + " tasks"
+                   + std::to_string(context.runs.attempt_count()) + " tasks"
                : offer_wait_of(*active);
     case run_plan::step::await_prerequisites:
       return prerequisite_wait(context, *active);

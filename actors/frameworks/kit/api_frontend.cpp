@@ -113,6 +113,11 @@ void api_frontend::run(const api_route& route, const api_call& call) {
   auto writes = is_change(request);
   if (writes && machine_.commits().bytes() > backlog_bytes)
     return call.reply->send(unavailable("Too many changes wait for the log"));
+  if (writes && request.method != "DELETE"
+      && route.handler.kind == route_kind::state)
+    if (auto full
+        = machine_.commits().budget().check_reserve({0, request.body.size()}))
+      return call.reply->send(message_response(507, text_of(full)));
   machine_.settle();
   if (is_authenticated(request.principal))
     machine_.commits().set_requester(request.principal->name());

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/kit/commit_queue.hpp"
 
+#include "runtime/security/crypto.hpp"
+
 #include "agora/history/events.pb.h"
 
 #include <utility>
@@ -9,6 +11,18 @@
 namespace agora::kit {
 
 namespace {
+
+/// It sorts before the keys of all schedulers. So parts are loaded first, and
+/// a release that knows none exits before it reads a value that is cut short.
+constexpr std::string_view part_prefix = "+part/";
+
+/// A key has the beginning of its value, and its parts have the rest.
+std::string key_of_part(const std::string& key, size_t number) {
+  constexpr size_t digest_bytes = 16;
+  return std::string{part_prefix}
+         + encode_hex(sha256_of(key).substr(0, digest_bytes)) + "/"
+         + std::to_string(number);
+}
 
 ptrdiff_t count_fitting(const std::vector<std::string>& notes) {
   constexpr size_t notes_bytes = size_t{512} << 10;
@@ -32,7 +46,7 @@ const std::string& api_event::json() const {
 }
 
 commit& commit_queue::open(size_t bytes) {
-  // An atomic change may add 5.5 MiB and 45,000 writes to these.
+  // An atomic change may add atomic_change_limit to these.
   constexpr size_t commit_bytes = size_t{256} << 10;
   constexpr size_t item_overhead = 64;
   if (commits_.empty()
@@ -45,6 +59,50 @@ commit& commit_queue::open(size_t bytes) {
 }
 
 void commit_queue::write(std::string key, std::optional<std::string> value) {
+  std::string rest;
+  if (auto most = budget_.value_bytes_limit(); value && value->size() > most) {
+    rest = value->substr(most);
+    value->resize(most);
+    has_parts_ = true;
+  }
+  if (!has_parts_)
+    return put(std::move(key), std::move(value));
+  put(key, std::move(value));
+  append([&] {
+    write_parts(key, rest);
+  });
+}
+
+void commit_queue::write_parts(const std::string& key, std::string_view rest) {
+  size_t number = 1;
+  while (!rest.empty()) {
+    auto part = rest.substr(0, budget_.value_bytes_limit());
+    put(key_of_part(key, number++), std::string{part});
+    rest.remove_prefix(part.size());
+  }
+  while (budget_.contains(key_of_part(key, number)))
+    put(key_of_part(key, number++), std::nullopt);
+}
+
+std::optional<std::string> commit_queue::load(const std::string& key,
+                                              std::string value) {
+  budget_.count(key, value.size());
+  if (key.starts_with(part_prefix)) {
+    has_parts_ = true;
+    loaded_parts_[key] = std::move(value);
+    return std::nullopt;
+  }
+  for (size_t number = 1; !loaded_parts_.empty(); ++number) {
+    auto part = loaded_parts_.extract(key_of_part(key, number));
+    if (!part)
+      break;
+    value += part.mapped();
+  }
+  return value;
+}
+
+void commit_queue::put(std::string key, std::optional<std::string> value) {
+  budget_.count(key, value ? std::optional{value->size()} : std::nullopt);
   auto& into = open(key.size() + (value ? value->size() : 0));
   into.writes.insert_or_assign(std::move(key), std::move(value));
   note_awaits_write_ = false;

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/state_budget.hpp"
+
 #include "agora/v1/scheduler/scheduler.pb.h"
 
 #include <deque>
@@ -79,7 +81,14 @@ struct commit {
 /// at a time, so that a failed one is never followed by another.
 class commit_queue {
 public:
+  /// A value that is too large for the masters is stored in parts, all in one
+  /// transaction. So no record can outgrow its key after it was accepted.
   void write(std::string key, std::optional<std::string> value);
+
+  /// Takes each stored key, in their order, before the first write.
+  /// @returns the value as it was written; nothing for a part of a later key.
+  std::optional<std::string> load(const std::string& key, std::string value);
+
   void call(v1::scheduler::Call call);
   void publish(api_event event);
   void reply(std::function<void()> send);
@@ -117,14 +126,30 @@ public:
     return bytes_;
   }
 
+  /// Of the state as it is once all commits are durable.
+  const state_budget& budget() const {
+    return budget_;
+  }
+
+  state_budget& budget() {
+    return budget_;
+  }
+
 private:
   commit& open(size_t bytes);
+  void put(std::string key, std::optional<std::string> value);
+  void write_parts(const std::string& key, std::string_view rest);
 
   std::deque<commit> commits_;
   size_t bytes_ = 0;
   bool atomic_ = false;
   bool note_awaits_write_ = false;
   std::string requester_;
+  state_budget budget_;
+  /// Most schedulers never store a part, and need not look for any.
+  bool has_parts_ = false;
+  /// While loading: the parts whose key has yet to come.
+  std::map<std::string, std::string> loaded_parts_;
 };
 
 } // namespace agora::kit

@@ -9,6 +9,7 @@
 #include "runtime/base/exception_text.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
+#include "runtime/contract/state_limits.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <caf/send.hpp>
@@ -195,10 +196,13 @@ void load_state(scheduler_ptr self, std::string after) {
     .then(
       [self](state_list& page) {
         const auto& companion = self->state.companion;
-        for (const auto& stored : page.values) {
-          if (companion && companion->record().load(stored.key))
+        auto& machine = *self->state.machine;
+        for (auto& stored : page.values) {
+          auto value
+            = machine.commits().load(stored.key, std::move(stored.value));
+          if (!value || (companion && companion->record().load(stored.key)))
             continue;
-          if (auto bad = self->state.machine->load(stored.key, stored.value))
+          if (auto bad = machine.load(stored.key, *value))
             return self->quit(std::move(bad));
         }
         self->state.loaded_keys += page.values.size();
@@ -212,6 +216,23 @@ void load_state(scheduler_ptr self, std::string after) {
       });
 }
 
+/// Each leader may have other settings. The answer precedes those of later
+/// requests, so the limits are known before the state is loaded.
+void fetch_limits(scheduler_ptr self) {
+  self
+    ->request(self->state.driver, caf::infinite,
+              fetch_state{std::string{state_limits_key}, state_timeout})
+    .then(
+      [self](const state_value& limits) {
+        self->state.machine->commits().budget().set_masters_limits(
+          limits.value);
+      },
+      [](const caf::error& reason) {
+        // A master of the previous release refuses the key.
+        logfmt::info("default state limits assumed reason={}", text_of(reason));
+      });
+}
+
 void handle_event(scheduler_ptr self, const Event& event) {
   auto& state = self->state;
   if (event.type() == Event::HEARTBEAT)
@@ -219,8 +240,10 @@ void handle_event(scheduler_ptr self, const Event& event) {
   update_time(self);
   if (state.companion)
     state.companion->handle(event);
-  if (event.type() == Event::SUBSCRIBED)
+  if (event.type() == Event::SUBSCRIBED) {
+    fetch_limits(self);
     state.machine->subscribed(event.subscribed());
+  }
   if (state.at == scheduler_state::phase::active) {
     state.machine->handle(event);
     return request_flush(self);

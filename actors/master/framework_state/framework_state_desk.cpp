@@ -4,6 +4,8 @@
 
 #include "actors/master/framework_state/state_listing.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/contract/state_limits.hpp"
+#include "runtime/json/json_value.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"
 
 #include <algorithm>
@@ -24,6 +26,15 @@ status check_prefix(const std::string& prefix) {
   return fail(errc::invalid_argument,
               "prefix has " + std::to_string(prefix.size())
                 + " bytes; the limit is " + std::to_string(state_key_bytes));
+}
+
+std::string describe_state_limits(const framework_record& framework,
+                                  const framework_state_settings& limits) {
+  auto is_keyed = framework.is_long_lived();
+  return to_json(json_object{
+    {"valueBytes", limits.value_bytes},
+    {"keys", is_keyed ? limits.keyed_keys : limits.keys},
+    {"bytes", is_keyed ? limits.keyed_total_bytes : limits.total_bytes}});
 }
 
 } // namespace
@@ -52,6 +63,9 @@ void framework_state_desk::handle(session_number session,
     case wire::kUnwatch:
       return watch(session, request);
     case wire::kFetch:
+      if (request.fetch().key() == state_limits_key)
+        return answer(session, request.id()).mutable_value()->set_value(
+          describe_state_limits(*framework, context_.settings.framework_state));
       bad = check_state_key(request.fetch().key());
       break;
     case wire::kList:

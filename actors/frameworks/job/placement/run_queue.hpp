@@ -47,9 +47,11 @@ public:
   /// Null unless the run waits for an offer.
   const run_demand* demand_of(const std::string& run) const;
 
-  /// Whether the scheduler has as many tasks as its limit allows.
+  /// Whether the scheduler has as many tasks as its limit or its state allows.
   bool is_at_limit() const {
-    return context_.runs.attempt_count() >= context_.limits.attempts;
+    auto count = context_.runs.attempt_count();
+    return count >= context_.limits.attempts
+           || (count > 0 && context_.commits.budget().check_reserve());
   }
 
   /// @param may_launch Only if the changed runs have been settled.

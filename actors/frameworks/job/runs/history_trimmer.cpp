@@ -18,6 +18,16 @@ bool is_erasable(const job_context& context, const Run& run) {
                   <= context.jobs.find(run.job())->record.planned_until());
 }
 
+/// History that filled the state would keep new runs from starting.
+bool has_excess_history(const job_context& context) {
+  constexpr size_t divisor = 8;
+  auto most = context.commits.budget().limit();
+  return context.history_bytes()
+           > std::min(context.limits.history_bytes, most.bytes / divisor)
+         || context.runs.all().size() - context.runs.active().size()
+              > most.keys / divisor;
+}
+
 } // namespace
 
 void history_trimmer::trim(const job_entry& job) {
@@ -37,7 +47,7 @@ void history_trimmer::trim(const job_entry& job) {
 
 void history_trimmer::trim_total() {
   constexpr timestamp search_pause = 5'000;
-  while (context_.history_bytes() > context_.limits.history_bytes
+  while (has_excess_history(context_)
          && std::abs(context_.now - searched_at_) >= search_pause)
     if (!erase_one())
       searched_at_ = context_.now;

@@ -52,6 +52,8 @@ struct change_totals {
   size_t memory = 0;
   std::map<std::string, size_t> roles;
   size_t written = 0;
+  /// Of new jobs and versions.
+  kit::state_size added = {};
 };
 
 change_totals totals_after(const job_context& context, const job_change& change,
@@ -77,8 +79,11 @@ change_totals totals_after(const job_context& context, const job_change& change,
       totals.memory -= job_table::bytes_of(jobs.find(job.id())->definition());
     totals.memory += job_table::bytes_of(job);
     ++totals.roles[job.task().role()];
-    totals.written += 2 * (bytes_per_key + job.id().size()) + job.ByteSizeLong()
-                      + job.after_size();
+    auto bytes = 2 * (bytes_per_key + job.id().size()) + job.ByteSizeLong()
+                 + job.after_size();
+    totals.written += bytes;
+    totals.added.keys += 2;
+    totals.added.bytes += bytes;
   }
   return totals;
 }
@@ -86,6 +91,7 @@ change_totals totals_after(const job_context& context, const job_change& change,
 /// A scheduler that is beyond a limit still takes changes that add nothing.
 status check_totals(const job_context& context, const change_totals& totals) {
   constexpr size_t roles_limit = service::scheduler_roles_limit;
+  static_assert(change_bytes_limit <= kit::atomic_change_limit.bytes);
   const auto& limits = context.limits;
   auto refuse = [](size_t limit, const char* unit) {
     return fail(errc::limit_reached,
@@ -100,7 +106,10 @@ status check_totals(const job_context& context, const change_totals& totals) {
   if (totals.written > change_bytes_limit)
     return fail(errc::limit_reached,
                 "one change stores at most 5 MiB; split it into several");
-  return {};
+  const auto& budget = context.commits.budget();
+  if (totals.memory > context.jobs.bytes())
+    return budget.check_new_work(totals.added);
+  return totals.added.keys > 0 ? budget.check_reserve(totals.added) : status{};
 }
 
 /// What an open workflow still waits for.

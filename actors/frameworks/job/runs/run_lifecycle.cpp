@@ -139,7 +139,7 @@ status check_room(const job_context& context, const std::string& job,
       >= limits.active_bytes + limits.history_bytes)
     return fail(errc::limit_reached,
                 "the active runs are at the scheduler's memory limit");
-  return {};
+  return context.commits.budget().check_reserve({count, 0});
 }
 
 admission plan_admission(const job_context& context, const job_entry& job,

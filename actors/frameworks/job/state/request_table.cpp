@@ -46,7 +46,7 @@ void request_table::add(const std::string& key, const std::string& request,
   record.set_run(run);
   keys_[record.number()] = stored;
   commits_.write(stored, record.SerializeAsString());
-  if (keys_.size() > limit_) {
+  if (keys_.size() > commits_.budget().history_limit(limit_)) {
     auto oldest = keys_.extract(keys_.begin());
     records_.erase(oldest.mapped());
     commits_.write(oldest.mapped(), std::nullopt);

@@ -3,6 +3,8 @@
 #include "actors/frameworks/service/deployment/change_limits.hpp"
 
 #include "actors/frameworks/definition/api/scheduler_totals.hpp"
+#include "actors/frameworks/definition/cluster_keys.hpp"
+#include "actors/frameworks/service/model/residency.hpp"
 
 #include <algorithm>
 
@@ -10,11 +12,9 @@ namespace agora::service {
 
 namespace {
 
-/// A record holds two specs, and must fit a value of the framework's state.
+/// A record holds two specs, and is written whole at each step of a deployment.
 constexpr size_t spec_bytes_limit = size_t{100} << 10;
 constexpr size_t group_change_bytes_limit = size_t{200} << 10;
-constexpr size_t change_bytes_limit = size_t{5632} << 10;
-constexpr size_t change_writes_limit = 45'000;
 /// Below what a master allows a framework, which also needs the roles of
 /// services that are being deleted.
 constexpr size_t roles_limit = scheduler_roles_limit;
@@ -104,6 +104,53 @@ size_t stored_group_bytes(const service_table& table) {
   return bytes;
 }
 
+/// Whether it only scales down, or returns to a configuration that was
+/// accepted. That must be possible in a full state.
+bool is_retreat(const Spec& spec, const service_entry* service) {
+  return service != nullptr && service->find_config(spec.config()) != nullptr
+         && spec.app().instances()
+              <= std::max(service->record.target().app().instances(),
+                          service->record.original().app().instances());
+}
+
+/// Itself, its place on the cluster network, and its reservation.
+size_t records_per_instance(const App& app) {
+  return 1 + (is_on_cluster_network(app) ? 1 : 0) + (is_resident(app) ? 1 : 0);
+}
+
+/// The records of the instances that are yet to be launched. Those of a changed
+/// service may all run beside their predecessors.
+size_t unwritten_records(const service_change& change,
+                         const service_table& table) {
+  size_t records = 0;
+  for (const auto& [id, spec] : change.services)
+    if (spec)
+      records += records_per_instance(spec->app()) * spec->app().instances();
+  for (const auto& [id, service] : table.services)
+    if (const auto& app = service.record.target().app();
+        app.instances() > service.instances.size()
+        && !change.services.contains(id))
+      records += records_per_instance(app)
+                 * (app.instances() - service.instances.size());
+  return records;
+}
+
+/// An accepted change must be able to launch all its instances.
+status check_state_room(const service_change& change,
+                        const service_table& table,
+                        const change_estimate& estimate) {
+  constexpr size_t record_bytes = 512;
+  constexpr size_t most_records_per_instance = 3;
+  auto check_with = [&](size_t records) {
+    return table.budget().check_new_work(
+      {estimate.writes + records, estimate.bytes + records * record_bytes});
+  };
+  // Only a scheduler that is near its limit pays for a walk of all services.
+  if (!check_with(most_records_per_instance * estimate.instances))
+    return {};
+  return check_with(unwritten_records(change, table));
+}
+
 } // namespace
 
 void check_change_limits(const service_change& change,
@@ -111,23 +158,29 @@ void check_change_limits(const service_change& change,
   change_estimate estimate{table};
   auto roles = table.role_users();
   auto grows = false;
+  auto adds_work = false;
   auto adds_dependencies = false;
+  estimate.bytes = change.release_bytes.value_or(0);
   for (const auto& [id, spec] : change.services) {
     found.require(!spec || spec->ByteSizeLong() <= spec_bytes_limit, "/",
                   "the definition of '" + id + "' is larger than 100 KiB");
     estimate.add_service(id, spec ? &*spec : nullptr);
+    estimate.bytes += spec && change.release_bytes ? spec->ByteSizeLong() : 0;
     grows = grows || spec;
+    adds_work = adds_work || (spec && !is_retreat(*spec, table.find(id)));
     if (spec && !spec->app().has_failover())
       roles.try_emplace(spec->app().role());
   }
   for (const auto& [id, dependencies] : change.groups) {
     estimate.add_group(id, dependencies.value_or(std::vector<std::string>{}));
     grows = grows || dependencies;
+    adds_work = adds_work || (dependencies && !table.groups.contains(id));
     adds_dependencies
       = adds_dependencies || (dependencies && !dependencies->empty());
   }
-  found.require(estimate.bytes + 2 * estimate.group_bytes <= change_bytes_limit
-                  && estimate.writes <= change_writes_limit
+  found.require(estimate.bytes + 2 * estimate.group_bytes
+                    <= kit::atomic_change_limit.bytes
+                  && estimate.writes <= kit::atomic_change_limit.keys
                   && estimate.group_bytes <= group_change_bytes_limit,
                 "/", "the change is too large for one request; split it");
   found.require(roles.size() <= roles_limit, "/role",
@@ -144,6 +197,10 @@ void check_change_limits(const service_change& change,
                   && (!adds_dependencies
                       || stored_group_bytes(table) <= all_group_bytes_limit),
                 "/", "the framework holds as many definitions as it can");
+  if (auto full = adds_work && found.errors.empty()
+                    ? check_state_room(change, table, estimate)
+                    : status{})
+    found.require(false, "/", text_of(full));
 }
 
 } // namespace agora::service

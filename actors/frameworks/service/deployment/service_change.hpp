@@ -48,6 +48,9 @@ struct service_change {
   /// See findings::ignored. With `is_strict`, each is an error.
   std::map<std::string, std::string> ignored = {};
   bool is_strict = false;
+  /// Set if a release is stored in its transaction: the size of those records,
+  /// without their copies of this change's definitions.
+  std::optional<size_t> release_bytes = {};
 };
 
 struct planned_action {

@@ -102,6 +102,9 @@ uint32_t release_handler::begin(ReleaseRecord release) {
 
 uint32_t release_handler::roll_back(rollback_plan plan, findings& found) {
   uint32_t number = 0;
+  const auto* last = latest_release(table_.of(plan.release.group()));
+  plan.change.release_bytes = plan.release.ByteSizeLong()
+                              + (last != nullptr ? last->ByteSizeLong() : 0);
   context_.commits.atomically([&] {
     deployments_.submit(std::move(plan.change), found);
     if (!found.errors.empty())

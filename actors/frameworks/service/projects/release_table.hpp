@@ -12,7 +12,7 @@ namespace agora::service {
 /// One project's releases, by number.
 using release_list = std::map<uint32_t, ReleaseRecord>;
 
-/// A record must fit a value of the framework's state.
+/// Of a project's present definitions and the request that changes them.
 inline constexpr size_t release_bytes_limit = size_t{900} << 10;
 
 /// Null if it has none.

@@ -35,7 +35,7 @@ void receipt_table::add(const kit::receipt_name& name,
   commits_.append([&] {
     commits_.write(key, record.SerializeAsString());
   });
-  if (keys_.size() > receipts_limit) {
+  if (keys_.size() > commits_.budget().history_limit(receipts_limit)) {
     auto oldest = keys_.extract(keys_.begin());
     records_.erase(oldest.mapped());
     commits_.write(oldest.mapped(), std::nullopt);

@@ -414,7 +414,7 @@ void service_table::end_deployment(const std::string& id) {
   ended.record.clear_original_groups();
   ended.record.clear_created_groups();
   save_deployment(ended);
-  if (ended_order_.size() >= ended_deployments_limit) {
+  if (ended_order_.size() >= budget().history_limit(ended_deployments_limit)) {
     auto oldest = ended_order_.extract(ended_order_.begin()).value().second;
     commits_.write("deployment/" + oldest, std::nullopt);
     ended_deployments.erase(oldest);

@@ -281,6 +281,10 @@ public:
   void save_rule(const std::string& id);
   void save_reservation(const std::string& id);
 
+  const kit::state_budget& budget() const {
+    return commits_.budget();
+  }
+
   /// The ids of a service's reservations, oldest first.
   std::vector<std::string> reservations_of(const std::string& service) const;
 

@@ -4,7 +4,8 @@ agora_test(storage_history_test
   SOURCES clock_test.cpp continuity_test.cpp damage_test.cpp directory_test.cpp
           flood_test.cpp queries_test.cpp use_test.cpp
           ${PROJECT_SOURCE_DIR}/actors/frameworks/kit/commit_queue.cpp
-  DEPENDS agora::storage_history)
+          ${PROJECT_SOURCE_DIR}/actors/frameworks/kit/state_budget.cpp
+  DEPENDS agora::storage_history agora::runtime_json)
 set(fixtures ${PROJECT_SOURCE_DIR}/tests/compatibility/history)
 target_compile_definitions(storage_history_test PRIVATE
   AGORA_HISTORY_RECORDS="${fixtures}/format-1-clocks.records"

@@ -224,7 +224,7 @@ http_response set_variables(api_call& call) {
 }
 
 http_response release_site(api_call& call,
-                           const std::function<http_response()>& apply) {
+                           const std::function<http_response(size_t)>& apply) {
   const auto& asked = call.body["release"];
   ReleaseRecord before;
   auto release = read_release(call, before);
@@ -244,9 +244,15 @@ http_response release_site(api_call& call,
   if (list.empty() && releases.table().is_full())
     return message_response(429, "This scheduler holds 32 MiB of releases; "
                                  "`agora down --volumes` forgets a project's");
+  // The present state may be adopted, and an open release is saved as failed.
+  const auto* latest = latest_release(list);
+  auto bytes = 2 * before.ByteSizeLong() + call.request.body.size()
+               + (latest != nullptr ? latest->ByteSizeLong() : 0);
+  if (auto full = call.table().budget().check_reserve({0, bytes}))
+    return message_response(507, text_of(full));
   http_response response;
   call.commands.atomically([&] {
-    response = apply();
+    response = apply(bytes);
     auto body = parse_json(response.body);
     if (response.status != 200 || !body)
       return;

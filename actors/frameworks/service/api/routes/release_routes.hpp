@@ -16,7 +16,8 @@ http_response set_variables(api_call& call);
 
 /// For a POST /agora/site with the key `release`: checks that, has `apply`
 /// deploy the apps, and begins the release in the same transaction.
+/// @param apply Takes service_change::release_bytes.
 http_response release_site(api_call& call,
-                           const std::function<http_response()>& apply);
+                           const std::function<http_response(size_t)>& apply);
 
 } // namespace agora::service

@@ -180,8 +180,11 @@ http_response apply_site(api_call& call) {
     call.found.require(false, error["id"].text(), error["text"].text());
   if (!change.errors.empty())
     return call.invalid();
-  auto apply = [&] {
+  if (auto full = call.table().budget().check_reserve({change.rules.size(), 0}))
+    return message_response(507, text_of(full));
+  auto apply = [&](std::optional<size_t> release_bytes) {
     auto& definitions = change.definitions;
+    definitions.release_bytes = release_bytes;
     auto response = definitions.services.empty() && definitions.groups.empty()
                       ? json_response(json_object{})
                       : deploy_site(call, std::move(definitions));
@@ -191,7 +194,7 @@ http_response apply_site(api_call& call) {
         call.commands.set_rule(id, std::move(rule));
     return response;
   };
-  return call.body["release"].is_null() ? apply() : release_site(call, apply);
+  return call.body["release"].is_null() ? apply({}) : release_site(call, apply);
 }
 
 } // namespace agora::service
