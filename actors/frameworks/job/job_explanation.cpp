@@ -25,9 +25,7 @@ std::string with_message(const std::string& text, const Attempt& attempt) {
 std::string task_wait_of(const active_run& run) {
   for (const auto& [index, attempt] : run.attempts)
     if (attempt.state() == v1::TASK_UNREACHABLE)
-      return "may still run on the unreachable agent " + attempt.host()
-             + ", and waits until that agent returns or is marked gone, or "
-               "the run is killed";
+      return unreachable_wait_of(attempt);
   if (run.reports_without_outputs > 0)
     return "has finished, and waits for its agent to send the outputs";
   if (run.record.stopping())
@@ -211,6 +209,12 @@ std::string progress_text(const job_parts& parts, const std::string& id) {
 }
 
 } // namespace
+
+std::string unreachable_wait_of(const Attempt& attempt) {
+  return "may still run on the unreachable agent " + attempt.host()
+         + ", and waits until that agent returns or is marked gone, or the run "
+           "is killed";
+}
 
 std::string waiting_reason(const job_parts& parts, const std::string& run) {
   const auto& context = parts.context;

@@ -41,4 +41,7 @@ std::string waiting_reason(const job_parts& parts, const std::string& run);
 service::JobOutcome outcome_of_jobs(const job_parts& parts,
                                     const std::vector<std::string>& ids);
 
+/// "may still run on the unreachable agent ...", for a run with `atMostOnce`.
+std::string unreachable_wait_of(const Attempt& attempt);
+
 } // namespace agora::jobs

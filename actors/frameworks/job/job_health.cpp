@@ -32,6 +32,17 @@ std::optional<std::string> open_failure_of(const job_context& context,
   return "";
 }
 
+/// A run that cannot go on without a user, or the return of an agent.
+std::string stranded_run_of(const job_context& context, const job_entry& job) {
+  for (auto number : context.runs.of_job(job.id).active) {
+    const auto& run = context.runs.active_at(number);
+    for (const auto& [index, attempt] : run.attempts)
+      if (attempt.state() == v1::TASK_UNREACHABLE && !attempt.has_retry_at())
+        return "run " + run.record.id() + " " + unreachable_wait_of(attempt);
+  }
+  return {};
+}
+
 /// What keeps a job that is due from starting.
 std::string start_obstacle_of(const job_parts& parts, const job_entry& job) {
   const auto& runs = parts.context.runs;
@@ -73,6 +84,8 @@ kit::health health_of(const job_parts& parts, const job_entry& job) {
     if (const auto& id = context.runs.active_at(number).record.id();
         parts.queue.never_fits(id))
       return {never_fits, restarts, parts.queue.explain(id)};
+  if (auto stranded = stranded_run_of(context, job); !stranded.empty())
+    return {overdue, restarts, stranded};
   if (job.suspended)
     return {halted, restarts, "it is suspended"};
   if (auto missed = missed_last_run(context, job))

@@ -191,6 +191,11 @@ json_value joined_keys(json_value own, json_value task) {
 
 } // namespace
 
+bool is_at_most_once_by_default(const Job& job) {
+  return job.retries() == 0 && !job.task().preemptible() && !job.has_gang()
+         && !job.task().has_backup() && !job.has_origin();
+}
+
 Job read_job(json_value definition, const std::string& path, findings& found) {
   Job job;
   if (!found.require(definition.is<json_object>(), path, "must be an object"))
@@ -220,6 +225,8 @@ Job read_job(json_value definition, const std::string& path, findings& found) {
   read_task(take_task_keys(definition), *job.mutable_task(), path, found);
   service::read_definition(definition, job, path, found);
   found.refuses_unknown_keys = refused_before;
+  if (definition["atMostOnce"].is_null())
+    job.set_at_most_once(is_at_most_once_by_default(job));
   if (!job.once())
     job.clear_once();
   resolve_job_ids(job, path, found);
@@ -234,8 +241,11 @@ json_value write_job(const Job& job) {
 }
 
 json_value short_form(const Job& job) {
-  return joined_keys(service::shortened(write_own_keys(job), Job::descriptor()),
-                     short_task(job.task()));
+  const json_value defaults
+    = json_object{{"atMostOnce", is_at_most_once_by_default(job)}};
+  return joined_keys(
+    service::shortened(write_own_keys(job), Job::descriptor(), defaults),
+    short_task(job.task()));
 }
 
 bool is_same_job(const Job& one, const Job& other) {

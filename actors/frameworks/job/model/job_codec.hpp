@@ -14,6 +14,11 @@ using service::findings;
 /// In JSON, `retries: unlimited`.
 inline constexpr uint32_t unlimited_retries = 2'000'000'000;
 
+/// The default of `atMostOnce`. A job without retries has not said that it may
+/// run twice. Preemptible jobs and gangs expect to be repeated, backups set the
+/// key themselves, and Chronos and Metronome repeat a lost task.
+bool is_at_most_once_by_default(const Job& job);
+
 /// Reads and validates a job. Unknown keys and null values are errors.
 /// @param path The job's place in the request: "", or "/(2)" in a list.
 Job read_job(json_value definition, const std::string& path, findings& found);

@@ -25,6 +25,22 @@ bool needs_this_release(const Job& definition) {
   return guards.uses_new_key(definition);
 }
 
+// Up to release 0.24, `atMostOnce` was false by default, and was stored so.
+// Such jobs must get today's default. So a false that overrides it is stored by
+// leaving the field out, which every release reads as false.
+
+std::string stored_definition(Job job) {
+  if (!job.at_most_once() && is_at_most_once_by_default(job))
+    job.clear_at_most_once();
+  return job.SerializeAsString();
+}
+
+void restore_at_most_once(Job& stored) {
+  stored.set_at_most_once(
+    stored.at_most_once()
+    || (stored.has_at_most_once() && is_at_most_once_by_default(stored)));
+}
+
 /// The job's ready parents, at their positions in a new definition.
 std::string keep_ready_parents(const job_entry& job, const Job& before,
                                const Job& after) {
@@ -48,6 +64,7 @@ bool has_same_times(const Schedule& one, const Schedule& other) {
 Job job_entry::definition(uint64_t version) const {
   Job parsed;
   parsed.ParseFromString(versions.at(version));
+  restore_at_most_once(parsed);
   return parsed;
 }
 
@@ -114,7 +131,7 @@ void job_table::add_version(job_entry& job, uint64_t version,
                             const Job& definition) {
   job.id = definition.id();
   by_id_[job.id] = &job;
-  job.versions[version] = definition.SerializeAsString();
+  job.versions[version] = stored_definition(definition);
   bytes_ += bytes_of(definition);
   ++roles_[definition.task().role()];
 }
@@ -179,6 +196,7 @@ bool job_table::load(const std::string& key, const std::string& value) {
     if (!version || !definition.ParseFromString(value)
         || key != definition_key(definition.id(), *version))
       return false;
+    restore_at_most_once(definition);
     add_version(jobs_[definition.id()], *version, definition);
     requirements.note_loaded(key, needs_this_release(definition));
     return true;

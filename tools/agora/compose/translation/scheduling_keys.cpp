@@ -175,7 +175,8 @@ void add_instances(service_draft& service) {
     service.put(service.is_job ? "array" : "instances", count);
   if (service.is_job) {
     // A migration on an agent that is cut off may still reach its database.
-    service.put("atMostOnce", runs_once(service.source));
+    if (runs_once(service.source))
+      service.put("atMostOnce", true);
     return service.put("once", runs_once(service.source));
   }
   if (service["deploy.mode"].text() == "global")
