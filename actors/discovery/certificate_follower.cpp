@@ -22,14 +22,6 @@ namespace {
 constexpr size_t sync_bytes_limit = size_t{900} << 10;
 constexpr size_t tenant_sync_bytes_limit = size_t{128} << 10;
 
-/// "a.example" or "*.example"; empty for a match that no certificate can name.
-std::string certificate_host(const request_match& match) {
-  auto host = match.host.substr(0, match.host.find_last_not_of('.') + 1);
-  if (match.host_kind == match_kind::suffix && host.starts_with('.'))
-    return "*" + host;
-  return match.host_kind == match_kind::exact ? host : "";
-}
-
 bool is_covered_by(const std::set<std::string>& names,
                    const std::string& host) {
   auto dot = host.find('.');
@@ -39,6 +31,13 @@ bool is_covered_by(const std::set<std::string>& names,
 }
 
 } // namespace
+
+std::string certificate_host(const request_match& match) {
+  auto host = match.host.substr(0, match.host.find_last_not_of('.') + 1);
+  if (match.host_kind == match_kind::suffix && host.starts_with('.'))
+    return "*" + host;
+  return match.host_kind == match_kind::exact ? host : "";
+}
 
 pool_findings secured_hosts(const pool_changes& pools,
                             const certificate_names& files,
@@ -75,6 +74,14 @@ std::set<std::string> certificate_follower::held_hosts() const {
   std::set<std::string> hosts;
   for (const auto& entry : held_)
     hosts.insert(entry.first);
+  return hosts;
+}
+
+std::set<std::string> certificate_follower::unsecured_hosts() const {
+  std::set<std::string> hosts;
+  for (const auto& [host, problem] : problems_)
+    if (problem != "pending" && !held_.contains(host))
+      hosts.insert(host);
   return hosts;
 }
 
@@ -179,7 +186,8 @@ bool certificate_follower::poll(bool is_loaded) {
   if (!response)
     return false;
   auto state = [this] {
-    return version() + challenges_ + name_.SerializeAsString();
+    return std::tuple{version() + challenges_ + name_.SerializeAsString(),
+                      is_on(), unsecured_hosts()};
   };
   auto before = state();
   take(*response);

@@ -52,6 +52,15 @@ public:
     return !is_enabled_.value_or(true);
   }
 
+  /// Whether the cluster issues certificates. Until the leader has answered,
+  /// those from before a restart tell.
+  bool is_on() const {
+    return is_enabled_.value_or(!held_.empty());
+  }
+
+  /// The hosts whose first certificate was refused, or whose order has failed.
+  std::set<std::string> unsecured_hosts() const;
+
   /// The hosts that it has a certificate for.
   std::set<std::string> held_hosts() const;
 
@@ -88,6 +97,9 @@ private:
   /// Unset until the leader has answered.
   std::optional<bool> is_enabled_;
 };
+
+/// "a.example" or "*.example"; empty for a match that no certificate can name.
+std::string certificate_host(const request_match& match);
 
 /// For a proxy without automatic HTTPS: the pools that take only HTTPS, and
 /// have no host among the `secured`.

@@ -63,6 +63,10 @@ struct backend_settings {
   bool compresses = false;
   /// Its servers speak HTTP/2 without TLS.
   bool is_grpc = false;
+  /// Its hosts are redirected to HTTPS if the cluster issues certificates.
+  bool prefers_https = false;
+  /// It has `httpsOnly: false`, so even passwords may come without TLS.
+  bool allows_plain_http = false;
 
   friend bool operator==(const backend_settings&, const backend_settings&)
     = default;

@@ -101,12 +101,6 @@ std::string zone_lines(const zone_map& zones, match_kind kind) {
   return lines;
 }
 
-bool serves_https(const haproxy_layout& layout) {
-  return layout.https
-         && !(layout.served_certificates.empty()
-              && layout.automatic.directory.empty());
-}
-
 /// The answer to an HTTP-01 challenge follows from its token and the account
 /// (RFC 8555, 8.3). In the frontend, it precedes redirects and allowed
 /// networks.
@@ -257,7 +251,7 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
   out.line("  balance {}",
            settings.sticky && !settings.is_http ? "source" : settings.balance);
   if (settings.is_http)
-    write_http_rules(out, layout, settings);
+    write_http_rules(out, layout, one.routing);
   else if (!settings.allowed_networks.empty())
     out.line("  tcp-request content reject unless {{ src {} }}",
              join_words(settings.allowed_networks));
@@ -274,6 +268,12 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
 }
 
 } // namespace
+
+bool serves_https(const haproxy_layout& layout) {
+  return layout.https
+         && !(layout.served_certificates.empty()
+              && layout.automatic.directory.empty());
+}
 
 haproxy_config render_haproxy_config(const haproxy_layout& layout,
                                      const backend_map& backends,

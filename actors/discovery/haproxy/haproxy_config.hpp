@@ -34,6 +34,10 @@ struct automatic_https {
   std::string version;
   std::vector<std::string> challenges;
   name_route name = {};
+  /// The cluster issues certificates.
+  bool is_on = false;
+  /// The hosts that cannot get one, such as "a.example" or "*.example".
+  std::set<std::string> unsecured_hosts = {};
 };
 
 struct haproxy_layout {
@@ -62,6 +66,9 @@ struct haproxy_layout {
   /// A path whose list is missing here is closed.
   std::map<users_secret, user_list> users = {};
 };
+
+/// Whether `https` is open, which needs a source of certificates.
+bool serves_https(const haproxy_layout& layout);
 
 /// The backends that go into one configuration, by name.
 using backend_map = std::map<std::string, const backend*>;

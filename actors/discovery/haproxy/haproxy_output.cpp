@@ -225,7 +225,8 @@ private:
     if (follower)
       file_.set_automatic({follower->certificates(), follower->version(),
                            follower->challenges(),
-                           read_name_route(follower->name())});
+                           read_name_route(follower->name()), follower->is_on(),
+                           follower->unsecured_hosts()});
     if (options_.users)
       file_.set_users(options_.users->lists());
     file_.set_logs_requests(options_.requests && options_.requests->is_fed());

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/haproxy/http_rules.hpp"
 
+#include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/haproxy/server_stats.hpp"
 #include "runtime/security/crypto.hpp"
 
@@ -117,6 +118,38 @@ void write_redirects(config_writer& out, const haproxy_layout& layout,
       fmt::format("!{} {{ var(txn.host) -m found }}", came_by_https));
 }
 
+/// A host that cannot get a certificate keeps plain HTTP, since a redirect
+/// would take it off the air.
+void write_default_redirect(config_writer& out, const haproxy_layout& layout,
+                            const route& routing) {
+  std::set<std::string> hosts;
+  for (const auto& match : routing.matches)
+    if (auto host = certificate_host(match);
+        !host.empty() && !layout.automatic.unsecured_hosts.contains(host))
+      hosts.insert(std::move(host));
+  for (const auto& host : hosts)
+    if (host.starts_with('*'))
+      out.line("  acl secured var(txn.host) -m end '{}'", host.substr(1));
+    else
+      out.line("  acl secured var(txn.host) -m str '{}'", host);
+  if (!hosts.empty())
+    write_redirect(out, layout, true, "%[var(txn.host)]",
+                   fmt::format("secured !{}", came_by_https));
+}
+
+/// Keeps the passwords of a path off plain HTTP. A port of the app's own has no
+/// HTTPS to redirect to.
+void write_tls_demand(config_writer& out, const haproxy_layout& layout,
+                      size_t path) {
+  auto is_plain = fmt::format("path{} !{}", path, came_by_https);
+  if (serves_https(layout) || !layout.trusted_proxies.empty())
+    write_redirect(out, layout, true, "%[var(txn.host)]",
+                   is_plain + " { var(txn.host) -m found }");
+  out.line("  http-request deny deny_status 403 content-type text/plain string "
+           "'This path has passwords, so it needs HTTPS.' if {}",
+           is_plain);
+}
+
 /// Case is ignored, because many servers ignore it. Addresses come first, so
 /// that no stranger can try passwords.
 void write_access_rules(config_writer& out, const haproxy_layout& layout,
@@ -140,6 +173,9 @@ void write_access_rules(config_writer& out, const haproxy_layout& layout,
       out.line("  http-request deny if path{} !{{ {} -m ip {} }}", i,
                client_sample(layout), join_words(rules[i].networks));
   }
+  for (size_t i = 0; i < rules.size(); ++i)
+    if (rules[i].users && !settings.allows_plain_http)
+      write_tls_demand(out, layout, i);
   for (size_t i = 0; i < rules.size(); ++i)
     if (const auto& users = rules[i].users;
         users && layout.users.contains(*users))
@@ -211,7 +247,8 @@ void write_name_rules(config_writer& out, haproxy_layout layout) {
 }
 
 void write_http_rules(config_writer& out, const haproxy_layout& layout,
-                      const backend_settings& settings) {
+                      const route& routing) {
+  const auto& settings = routing.settings;
   if (!settings.allowed_networks.empty())
     out.line("  http-request deny unless {{ {} {} }}",
              layout.is_strict && !layout.trusted_proxies.empty()
@@ -223,6 +260,9 @@ void write_http_rules(config_writer& out, const haproxy_layout& layout,
   write_forwarding_headers(out, layout);
   // Before the access rules, which would ask for a password without TLS.
   write_redirects(out, layout, settings);
+  if (settings.prefers_https && !settings.redirects_to_https && layout.https
+      && layout.automatic.is_on)
+    write_default_redirect(out, layout, routing);
   if (!settings.access.empty())
     write_access_rules(out, layout, settings);
   write_server_settings(out, settings);

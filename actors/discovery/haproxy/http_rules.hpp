@@ -19,7 +19,7 @@ void write_frontend_rules(config_writer& out, const haproxy_layout& layout);
 
 /// For a backend: access, redirects, headers, timeouts and compression.
 void write_http_rules(config_writer& out, const haproxy_layout& layout,
-                      const backend_settings& settings);
+                      const route& routing);
 
 /// For the backend of the cluster's name: headers, and the redirect to HTTPS.
 void write_name_rules(config_writer& out, haproxy_layout layout);

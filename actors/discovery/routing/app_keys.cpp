@@ -69,6 +69,7 @@ status add_http_key(const catalog::Definition& app, route& into) {
   auto& settings = into.settings;
   settings.redirects_to_https |= http.https_only();
   settings.needs_certificate = http.https_only();
+  settings.allows_plain_http = service::allows_plain_http(http);
   settings.compresses = http.compress();
   settings.is_grpc = http.grpc();
   return {};

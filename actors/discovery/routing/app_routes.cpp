@@ -126,6 +126,16 @@ uint16_t service_port_of(const catalog::Definition& app, int index,
   return number <= UINT16_MAX ? static_cast<uint16_t>(number) : 0;
 }
 
+/// marathon-lb serves only apps with a group, and redirects only with a label.
+/// Definitions that were written for it keep that rule.
+bool has_marathon_lb_labels(const catalog::Definition& app,
+                            const std::string& prefix) {
+  return std::ranges::any_of(app.labels(), [&](const auto& label) {
+    return label.key() == "HAPROXY_GROUP" || label.key() == prefix + "GROUP"
+           || label.key() == prefix + "REDIRECT_TO_HTTPS";
+  });
+}
+
 /// Apps have had UDP ports that nothing served, so only a label or `publish`
 /// opens one.
 route make_udp_route(const catalog::Definition& app, int index,
@@ -156,6 +166,9 @@ result<route> make_route(const catalog::Definition& app, int index,
                                || app.ports(index).is_http());
   if (auto bad = port.has_http_key ? add_http_key(app, made) : status{})
     return bad;
+  made.settings.prefers_https = !port.hosts.empty()
+                                && !made.settings.allows_plain_http
+                                && !has_marathon_lb_labels(app, prefix);
   made.settings.timeout_seconds = made.settings.is_http ? timeout_of(app) : 0;
   if (!made.settings.is_http && !made.matches.empty())
     return bad_label(prefix + "MODE", "must be http for a host name");

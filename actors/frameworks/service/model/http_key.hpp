@@ -39,4 +39,10 @@ std::string bare_path(const std::string& path);
 /// The balancer_keys that it uses, but for the timeout.
 std::set<std::string> balancer_keys_of(const Http& http);
 
+/// Whether it has `httpsOnly: false`, without which balancers redirect where
+/// they can, and take no password without TLS.
+inline bool allows_plain_http(const Http& http) {
+  return http.has_https_only() && !http.https_only();
+}
+
 } // namespace agora::service

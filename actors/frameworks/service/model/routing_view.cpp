@@ -108,6 +108,8 @@ void add_next_access(const App& routed, const App& next,
   // Or its passwords would be asked for without TLS.
   if (next.http().https_only())
     into.mutable_http()->set_https_only(true);
+  else if (!allows_plain_http(next.http()) && allows_plain_http(into.http()))
+    into.mutable_http()->clear_https_only();
   for (auto index : http_key_ports(routed, into.has_rule())) {
     auto& label = *into.add_labels();
     label.set_key(http_marker_of(index));

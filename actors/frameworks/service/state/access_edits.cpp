@@ -123,6 +123,9 @@ void keep_new_access_rules(const App& present, const App& next, App& original) {
   if (needs_tls && next.http().https_only()
       && has_domain(original, *ports.begin(), false))
     original.mutable_http()->set_https_only(true);
+  else if (needs_tls && !allows_plain_http(next.http())
+           && allows_plain_http(original.http()))
+    original.mutable_http()->clear_https_only();
 }
 
 void check_access_edit(const service_entry& service, const Spec& next,
