@@ -20,6 +20,8 @@ struct probe {
   std::vector<uint16_t> ports;
   /// For the connection, and again for the answer.
   std::chrono::milliseconds timeout{};
+  /// If set, it sends this HTTP request instead, and reads the status.
+  std::string request = {};
 };
 
 /// From best to worst.
@@ -36,6 +38,8 @@ enum class probe_outcome : uint8_t {
 struct probe_result {
   uint64_t id = 0;
   probe_outcome outcome = probe_outcome::unknown;
+  /// Of the answer to a request; 0 if none came, or it was not HTTP.
+  uint32_t status = 0;
 };
 
 } // namespace agora::discovery

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/checks/reach_table.hpp"
 
+#include "runtime/base/words.hpp"
+
 #include <algorithm>
 
 namespace agora::discovery {
@@ -17,6 +19,19 @@ constexpr reach_duration longest_reach_pause = std::chrono::seconds{2};
 constexpr reach_duration shortest_reach_timeout
   = std::chrono::milliseconds{250};
 constexpr reach_duration longest_reach_timeout = std::chrono::seconds{5};
+/// A first page may be slow, while its program compiles it or fills a cache.
+constexpr std::chrono::seconds page_timeout{15};
+
+std::string page_request(const std::string& host) {
+  return "GET / HTTP/1.1\r\nHost: " + host
+         + "\r\nUser-Agent: agora-readiness\r\nConnection: close\r\n\r\n";
+}
+
+/// A catalog's text must not add lines to the request.
+std::string page_host_of(const catalog::Definition::Port& port) {
+  constexpr size_t host_bytes = 255;
+  return is_token(port.page_host(), ".-_", host_bytes) ? port.page_host() : "";
+}
 
 } // namespace
 
@@ -28,6 +43,8 @@ void reach_table::put(const std::string& name, const service_ptr& service,
   for (auto at = targets_.lower_bound({name, "", 0});
        at != targets_.end() && std::get<0>(at->first) == name; ++at)
     ended.insert(ended.end(), at->first);
+  auto is_in_release = std::ranges::any_of(listed.instances(),
+                                           &catalog::Instance::awaits_answer);
   for (int i = 0; i < listed.definition().ports_size(); ++i) {
     if (!listed.definition().ports(i).is_watched())
       continue;
@@ -38,9 +55,12 @@ void reach_table::put(const std::string& name, const service_ptr& service,
         continue;
       const key which{name, one.id(), i};
       ended.erase(which);
-      put(which, {one.is_displaced() ? "" : one.address(),
-                  static_cast<uint16_t>(one.ports(i)), routed.contains(i),
-                  one.awaits_answer()});
+      put(which,
+          {one.is_displaced() ? "" : one.address(),
+           static_cast<uint16_t>(one.ports(i)), routed.contains(i),
+           one.awaits_answer(),
+           routed.contains(i) ? page_host_of(listed.definition().ports(i)) : "",
+           is_in_release});
     }
   }
   for (const auto& which : ended)
@@ -51,7 +71,9 @@ void reach_table::put(const key& which, target wanted) {
   if (auto known = targets_.find(which);
       known != targets_.end() && known->second.address == wanted.address
       && known->second.port == wanted.port
-      && known->second.is_routed == wanted.is_routed) {
+      && known->second.is_routed == wanted.is_routed
+      && known->second.page_host == wanted.page_host) {
+    known->second.is_in_release = wanted.is_in_release;
     known->second.is_awaited = wanted.is_awaited;
     return note_listing(which, known->second);
   }
@@ -72,9 +94,13 @@ void reach_table::erase(const key& which) {
   note_listing(which, unlisted);
 }
 
-void reach_table::note_listing(const key& which, const target& one) {
+std::string reach_table::framework_of(const key& which) {
   const auto& name = std::get<0>(which);
-  auto at = listed_.try_emplace(name.substr(0, name.find('/'))).first;
+  return name.substr(0, name.find('/'));
+}
+
+void reach_table::note_listing(const key& which, const target& one) {
+  auto at = listed_.try_emplace(framework_of(which)).first;
   auto& listed = at->second;
   auto note = [&](std::set<key>& keys, bool is_member) {
     if (is_member ? keys.insert(which).second : keys.erase(which) != 0)
@@ -82,8 +108,10 @@ void reach_table::note_listing(const key& which, const target& one) {
   };
   note(listed.awaited, one.is_awaited);
   note(listed.down, one.is_down);
-  note(listed.unknown, !one.answers && !one.is_down);
-  if (listed.awaited.empty() && listed.down.empty() && listed.unknown.empty())
+  note(listed.unknown, !one.is_known_to_answer() && !one.is_down);
+  note(listed.failing, one.has_failing_page());
+  if (listed.awaited.empty() && listed.down.empty() && listed.unknown.empty()
+      && listed.failing.empty())
     listed_.erase(at);
 }
 
@@ -99,13 +127,17 @@ std::vector<probe> reach_table::take_probes(steady_time now) {
       = one.answers ? longest_reach_timeout
                     : std::clamp(2 * (now - one.tried_since),
                                  shortest_reach_timeout, longest_reach_timeout);
-    if (!one.answers && !one.is_down)
+    if (!one.is_known_to_answer() && !one.is_down)
       hurried_until_ = now + slow_reach_poll;
     one.open = ++last_probe_;
     probes.push_back({one.open,
                       one.address,
                       {one.port},
                       std::chrono::ceil<std::chrono::milliseconds>(timeout)});
+    if (one.asks_page) {
+      probes.back().timeout = page_timeout;
+      probes.back().request = page_request(one.page_host);
+    }
     open_.emplace(one.open, std::move(which));
   }
   poll_at_ = now + (now < hurried_until_ ? quick_reach_poll : slow_reach_poll);
@@ -113,32 +145,61 @@ std::vector<probe> reach_table::take_probes(steady_time now) {
 }
 
 void reach_table::take_result(const probe_result& ended, steady_time now) {
-  constexpr uint32_t failures_limit = 3;
-  constexpr int pause_divisor = 20;
   auto asked = open_.extract(ended.id);
   auto found = asked ? targets_.find(asked.mapped()) : targets_.end();
   if (found == targets_.end() || found->second.open != ended.id)
     return;
-  auto& one = found->second;
-  auto tried = now - one.tried_since;
-  one.open = 0;
-  one.due = now
-            + std::clamp(tried / pause_divisor, 2 * quick_reach_poll,
-                         longest_reach_pause);
-  if (ended.outcome == probe_outcome::answered) {
-    one.answers = true;
-    one.is_down = false;
-    one.failures = 0;
-    one.due = now + watch_interval;
-  } else if ((ended.outcome != probe_outcome::unknown || !one.answers)
-             && ++one.failures >= failures_limit && tried >= down_after) {
-    one.answers = false;
-    one.is_down = true;
-  } else if (one.answers) {
-    one.due = now + down_after / failures_limit;
+  auto& [which, probed] = *found;
+  auto status_before = probed.page_status;
+  probed.open = 0;
+  if (std::exchange(probed.asks_page, false))
+    take_page(probed, ended, now);
+  else
+    take_connection(probed, ended.outcome, now);
+  due_.emplace(probed.due, which);
+  note_listing(which, probed);
+  if (probed.has_failing_page() && probed.page_status != status_before)
+    listed_.at(framework_of(which)).version = ++last_version_;
+}
+
+void reach_table::take_connection(target& probed, probe_outcome outcome,
+                                  steady_time now) {
+  constexpr uint32_t failures_limit = 3;
+  constexpr int pause_divisor = 20;
+  auto tried = now - probed.tried_since;
+  probed.due = now
+               + std::clamp(tried / pause_divisor, 2 * quick_reach_poll,
+                            longest_reach_pause);
+  if (outcome == probe_outcome::answered) {
+    probed.answers = true;
+    probed.is_down = false;
+    probed.failures = 0;
+    probed.asks_page = !probed.page_host.empty()
+                       && (!probed.page_status || probed.has_failing_page()
+                           || probed.is_in_release);
+    probed.due = probed.asks_page ? now : now + watch_interval;
+  } else if ((outcome != probe_outcome::unknown || !probed.answers)
+             && ++probed.failures >= failures_limit && tried >= down_after) {
+    probed.answers = false;
+    probed.is_down = true;
+  } else if (probed.answers) {
+    probed.due = now + down_after / failures_limit;
   }
-  due_.emplace(one.due, found->first);
-  note_listing(found->first, one);
+}
+
+void reach_table::take_page(target& probed, const probe_result& ended,
+                            steady_time now) {
+  constexpr int pause_divisor = 10;
+  if (!probed.page_status)
+    probed.page_since = now;
+  if (ended.outcome != probe_outcome::unknown)
+    probed.page_status = ended.status;
+  probed.due = now + watch_interval;
+  if (!probed.page_status || probed.has_failing_page())
+    probed.due
+      = now
+        + std::clamp<reach_duration>((now - probed.page_since) / pause_divisor,
+                                     shortest_reach_timeout, watch_interval);
 }
 
 std::optional<steady_time> reach_table::next_deadline() const {
@@ -159,12 +220,14 @@ void reach_table::report(const std::string& framework,
   auto has_room = [&] {
     return to.reaches_size() < report_limit;
   };
-  auto add = [&](const key& which, bool answers, bool is_down) {
+  auto add = [&](const key& which, const target& probed) {
     auto& entry = *to.add_reaches();
     entry.set_instance(std::get<1>(which));
     entry.set_port(std::get<2>(which));
-    entry.set_answers(answers);
-    entry.set_is_down(is_down);
+    entry.set_answers(probed.is_known_to_answer());
+    entry.set_is_down(probed.is_down);
+    if (probed.has_failing_page())
+      entry.set_page_failure(probed.page_status.value_or(0));
   };
   // Neither an outage nor a restart, after which nothing is known, may crowd
   // out what a release waits for.
@@ -177,13 +240,14 @@ void reach_table::report(const std::string& framework,
     for (auto at = targets_.lower_bound({name, "", 0});
          at != targets_.end() && std::get<0>(at->first) == name && has_room();
          ++at)
-      if (const auto& one = at->second; one.is_awaited || !one.answers)
-        add(at->first, one.answers, one.is_down);
+      if (const auto& one = at->second;
+          one.is_awaited || !one.is_known_to_answer() || one.has_failing_page())
+        add(at->first, one);
   }
-  for (const auto* keys : {&listed.down, &listed.unknown})
+  for (const auto* keys : {&listed.down, &listed.unknown, &listed.failing})
     for (auto at = keys->begin(); at != keys->end() && has_room(); ++at)
       if (!released.contains(std::get<0>(*at)))
-        add(*at, false, keys == &listed.down);
+        add(*at, targets_.at(*at));
 }
 
 uint64_t reach_table::version_of(const std::string& framework) const {

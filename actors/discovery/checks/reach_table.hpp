@@ -16,6 +16,10 @@ namespace agora::discovery {
 ///
 /// A new instance is probed often, since its release waits. Afterwards a probe
 /// every 15 s finds a site that has died without any traffic.
+///
+/// An open port does not show that a release works. So where the catalog says
+/// so, a probe that is answered is followed by GET /: until that succeeds, and
+/// during a release, which compares the versions.
 class reach_table {
 public:
   static constexpr std::chrono::seconds watch_interval{15};
@@ -51,6 +55,10 @@ private:
     uint16_t port = 0;
     bool is_routed = true;
     bool is_awaited = false;
+    /// Empty unless it is asked for GET /.
+    std::string page_host = {};
+    /// Some instance of its service is awaited.
+    bool is_in_release = false;
     bool answers = false;
     bool is_down = false;
     /// In a row, and when the first of them began.
@@ -59,6 +67,21 @@ private:
     steady_time due = {};
     /// The id of its open probe; 0 for none.
     uint64_t open = 0;
+    /// Its open or next probe is the GET.
+    bool asks_page = false;
+    /// Of the last GET; 0 for no answer.
+    std::optional<uint32_t> page_status = {};
+    /// When it was first asked.
+    steady_time page_since = {};
+
+    bool is_known_to_answer() const {
+      return answers && (page_host.empty() || page_status);
+    }
+
+    bool has_failing_page() const {
+      return answers && page_status
+             && (*page_status == 0 || *page_status >= 500);
+    }
   };
 
   /// The targets that one framework's reports name.
@@ -66,12 +89,18 @@ private:
     std::set<key> awaited;
     std::set<key> down;
     std::set<key> unknown;
+    std::set<key> failing;
     uint64_t version = 0;
   };
 
+  static std::string framework_of(const key& which);
   void put(const key& which, target wanted);
   void erase(const key& which);
   void note_listing(const key& which, const target& one);
+  static void take_connection(target& probed, probe_outcome outcome,
+                              steady_time now);
+  static void take_page(target& probed, const probe_result& ended,
+                        steady_time now);
 
   std::map<key, target> targets_;
   std::set<std::pair<steady_time, key>> due_;

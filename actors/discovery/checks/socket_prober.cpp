@@ -2,9 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/checks/socket_prober.hpp"
 
+#include "runtime/base/digits.hpp"
+
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <netdb.h>
 #include <poll.h>
@@ -53,8 +56,10 @@ int begin_connect(const std::string& address, uint16_t port, unique_fd& into) {
 } // namespace
 
 void socket_prober::start(const probe& wanted, steady_time now) {
-  running_probe made{
-    {wanted.id, probe_outcome::no_connection}, wanted.timeout, {}};
+  running_probe made{{wanted.id, probe_outcome::no_connection},
+                     wanted.timeout,
+                     {},
+                     wanted.request};
   for (auto port : wanted.ports) {
     connection one{{}, now + wanted.timeout};
     if (auto error = begin_connect(wanted.address, port, one.socket))
@@ -63,6 +68,30 @@ void socket_prober::start(const probe& wanted, steady_time now) {
       made.open.push_back(std::move(one));
   }
   running_.push_back(std::move(made));
+}
+
+bool socket_prober::read_answer(running_probe& owner, connection& from,
+                                steady_time now) {
+  constexpr std::string_view version = "HTTP/1.1 ";
+  constexpr size_t head_bytes = version.size() + 3;
+  // A server logs an error if its client leaves early, but a page may never
+  // end.
+  constexpr std::chrono::milliseconds body_timeout{100};
+  std::array<char, 65'536> buffer{};
+  auto count = ::recv(from.socket.get(), buffer.data(), buffer.size(), 0);
+  if (count <= 0)
+    return false;
+  if (from.head.size() == head_bytes)
+    return now < from.deadline;
+  from.head.append(buffer.data(), std::min(static_cast<size_t>(count),
+                                           head_bytes - from.head.size()));
+  if (from.head.size() == head_bytes) {
+    from.deadline = now + body_timeout;
+    if (from.head.starts_with("HTTP/1."))
+      owner.best.status
+        = leading_number<uint32_t>(from.head.substr(version.size()));
+  }
+  return true;
 }
 
 void socket_prober::advance(running_probe& owner, connection& one,
@@ -77,6 +106,12 @@ void socket_prober::advance(running_probe& owner, connection& one,
                              : probe_outcome::no_connection);
     return;
   }
+  // An answer may precede a reset.
+  if (one.is_established && !owner.request.empty()) {
+    if (!read_answer(owner, one, now))
+      end(probe_outcome::answered);
+    return;
+  }
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(one.socket.get(), SOL_SOCKET, SO_ERROR, &error, &size);
@@ -84,7 +119,12 @@ void socket_prober::advance(running_probe& owner, connection& one,
     return end(outcome_of_error(error));
   if (std::exchange(one.is_established, true))
     return end(probe_outcome::answered);
-  ::shutdown(one.socket.get(), SHUT_WR);
+  // Some servers drop the request of a client that has closed its side.
+  if (owner.request.empty())
+    ::shutdown(one.socket.get(), SHUT_WR);
+  else
+    ::send(one.socket.get(), owner.request.data(), owner.request.size(),
+           MSG_NOSIGNAL);
   one.deadline = now + owner.timeout;
 }
 

@@ -22,16 +22,23 @@ private:
     unique_fd socket;
     steady_time deadline;
     bool is_established = false;
+    /// The first bytes of the answer to a request.
+    std::string head = {};
   };
 
   struct running_probe {
     probe_result best;
     std::chrono::milliseconds timeout;
     std::vector<connection> open;
+    std::string request;
   };
 
   static void advance(running_probe& owner, connection& one, bool has_event,
                       steady_time now);
+
+  /// @returns whether to read on.
+  static bool read_answer(running_probe& owner, connection& from,
+                          steady_time now);
 
   std::vector<running_probe> running_;
 };

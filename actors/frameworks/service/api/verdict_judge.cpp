@@ -86,7 +86,8 @@ verdict verdict_judge::decide(const service_entry& service,
     return {failed, codes::launch_refused, said};
   auto may_fail = !service.has_canary()
                   && (lock == nullptr || !lock->record.has_deadline());
-  auto answers = health_.answers_of(service).worst;
+  auto survey = health_.answers_of(service);
+  const auto& answers = survey.worst;
   auto routes = routes_.problem_of(service);
   const auto& problem
     = !answers || (routes && routes->how > answers->how) ? routes : answers;
@@ -99,6 +100,8 @@ verdict verdict_judge::decide(const service_entry& service,
             health.code, said};
   if (problem)
     return verdict_of_problem(service, *problem, may_fail);
+  if (survey.page)
+    return verdict_of_problem(service, *survey.page, may_fail);
   if (health.is == is::fine)
     return {};
   return {pending, health.code, said,

@@ -52,6 +52,27 @@ answer_problem unconfirmed(const char* code, const std::string& text) {
   return {answer_problem::degree::unknown, code, text};
 }
 
+/// Remembers how each version fails GET /, because an app with a volume has no
+/// old instance left when its new one is judged.
+void note_failing_pages(const answer_judge& judge, service_entry& service) {
+  std::map<timestamp, std::map<int, uint32_t>> by_config;
+  for (const auto& [id, which] : service.instances) {
+    if (!which.is_proven() || which.record.stopping())
+      continue;
+    auto own = judge.page_failures_of(id);
+    auto& common
+      = by_config.try_emplace(which.record.config(), own).first->second;
+    std::erase_if(common, [&](const auto& failure) {
+      return std::ranges::count(own, failure) == 0;
+    });
+  }
+  for (auto config :
+       {service.record.target().config(), service.record.original().config()})
+    if (auto known = service.failing_pages.extract(config))
+      by_config.insert(std::move(known));
+  service.failing_pages = std::move(by_config);
+}
+
 } // namespace
 
 answer_judge::answer_judge(const service_context& context,
@@ -103,6 +124,46 @@ answer_judge::refusal_of(const instance& one) const {
                           "waits for another app's release: " + delay};
   return answer_problem{is_young ? starting : final, codes::route_refused,
                         "cannot be routed: " + why};
+}
+
+std::map<int, uint32_t>
+answer_judge::page_failures_of(const std::string& id) const {
+  std::map<int, uint32_t> failures;
+  for (const auto& [name, from] : context_.table.balancers)
+    for (auto at = from.reaches.lower_bound({id, 0});
+         at != from.reaches.end() && at->first.first == id; ++at)
+      if (at->second.has_page_failure() && balancers_.is_connected(from))
+        failures.emplace(at->first.second, at->second.page_failure());
+  return failures;
+}
+
+/// A failure that the version before had too is no fault of this release.
+std::optional<answer_problem>
+answer_judge::page_problem_of(const std::string& id,
+                              const instance& asked) const {
+  using enum answer_problem::degree;
+  const auto* old = service_.old_spec();
+  auto before = old != nullptr ? old->config()
+                : asked.record.awaits_answer()
+                  ? asked.record.config()
+                  : service_.record.original().config();
+  auto known = service_.failing_pages.find(before);
+  for (const auto& failure : page_failures_of(id)) {
+    if (known != service_.failing_pages.end()
+        && std::ranges::count(known->second, failure) > 0)
+      continue;
+    auto age = context_.now - asked.ready_at();
+    return answer_problem{
+      age >= lasting_answer_after ? final
+      : age >= stuck_answer_after ? stuck
+                                  : starting,
+      codes::not_answering,
+      (failure.second == 0
+         ? "does not answer GET /"
+         : "answers GET / with " + std::to_string(failure.second))
+        + "; if that is intended, give it a health check"};
+  }
+  return std::nullopt;
 }
 
 /// Whether a live balancer reaches an instance of that version.
@@ -263,6 +324,8 @@ answer_judge::obstacle_of(const std::string& id, const instance& one) const {
       if (auto problem = check(what, needed, true))
         return problem;
   }
+  if (auto failure = page_problem_of(id, one))
+    return failure;
   return refusal_of(one);
 }
 
@@ -292,6 +355,9 @@ answer_survey answer_judge::survey() const {
       found.worst = problem;
     if (!one.is_available())
       continue;
+    if (service_.is_polled && !found.page && !one.record.stopping()
+        && one.record.config() == service_.record.target().config())
+      found.page = page_problem_of(id, one);
     if (!problem || problem->code == codes::route_refused) {
       some_answer = true;
     } else if (problem->how >= lasting) {
@@ -329,6 +395,7 @@ std::optional<timestamp> review_answers(service_context& context,
   if (!service.is_polled)
     return std::nullopt;
   const answer_judge judge{context, balancers, service};
+  note_failing_pages(judge, service);
   std::optional<timestamp> next;
   for (auto& [id, one] : service.instances) {
     if (!one.record.awaits_answer() || !one.is_available() || !one.confirmed)

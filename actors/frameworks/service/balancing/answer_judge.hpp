@@ -5,7 +5,8 @@
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 
 // A process that runs need not answer. The balancers say whether they reach a
-// port with a domain; for any other port, the agent says whether it is open.
+// port with a domain, and without a health check, whether its GET / fails. For
+// any other port, the agent says whether it is open.
 
 namespace agora::service {
 
@@ -39,6 +40,10 @@ struct answer_survey {
   std::optional<answer_problem> outage;
   /// Set if none is known to answer, because its witnesses are silent.
   std::optional<answer_problem> doubt;
+  /// An instance of the target that replaces none fails GET /. That fails a
+  /// verdict, but not the app's health: the app may never have served that
+  /// path.
+  std::optional<answer_problem> page;
 };
 
 /// Judges one service. It must not outlive a change of the state.
@@ -59,6 +64,10 @@ public:
 
   answer_survey survey() const;
 
+  /// By the index of a routed port: the status with which GET / has failed, or
+  /// 0 for no answer.
+  std::map<int, uint32_t> page_failures_of(const std::string& id) const;
+
 private:
   struct subject {
     const std::string& id;
@@ -69,6 +78,8 @@ private:
   };
 
   std::optional<answer_problem> refusal_of(const instance& one) const;
+  std::optional<answer_problem> page_problem_of(const std::string& id,
+                                                const instance& asked) const;
   bool has_answered(const Spec& version, int port) const;
   listening needed_of(const subject& what) const;
   std::optional<answer_problem> check(const subject& what, listening needed,

@@ -102,7 +102,9 @@ void balancer_handler::take_reaches(balancer& from,
   for (const auto& one : report.reaches()) {
     const std::pair key{one.instance(), static_cast<int>(one.port())};
     from.reaches[key] = one;
-    if (one.answers() && !before[key].answers())
+    if (const auto& last = before[key];
+        one.answers()
+        && (!last.answers() || last.page_failure() != one.page_failure()))
       context_.changed.insert(parse_task_id(one.instance()).service);
   }
 }

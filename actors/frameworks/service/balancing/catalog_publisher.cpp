@@ -53,6 +53,28 @@ void describe_next(const Spec& target, catalog::Definition& into) {
     *into.mutable_next() = std::move(next);
 }
 
+/// An image may have no check of its own, and Compose's TCP check of a port
+/// shows no more than a balancer's probe does.
+bool has_telling_check(const App& app) {
+  return !app.readiness_checks().empty()
+         || std::ranges::any_of(app.health_checks(), [&](const auto& check) {
+              return !check.from_image()
+                     && !(app.has_docker_rules()
+                          && check.protocol() == HealthCheck::TCP);
+            });
+}
+
+/// Asks the balancers for the pages of all versions, so that they compare.
+void describe_pages(const App& routed, const App& target,
+                    catalog::Definition& into) {
+  if (has_telling_check(target) || routed.http().grpc() || target.http().grpc())
+    return;
+  for (int i = 0; i < into.ports_size(); ++i)
+    if (auto hosts = domains_of(routed, i); !hosts.empty())
+      into.mutable_ports(i)->set_page_host(
+        hosts[0].starts_with('*') ? "www" + hosts[0].substr(1) : hosts[0]);
+}
+
 /// @param launched The spec that the instance runs, if it is not `routed`.
 void add_endpoints(const InstanceRecord& record, const Spec* launched,
                    const Spec& routed, catalog::Instance& into) {
@@ -108,6 +130,8 @@ std::optional<catalog::Service> catalog_entry(const service_table& table,
       std::max(definition.claimed_at(), rule->second.changed_at()));
   }
   describe_for_routing(*spec, definition);
+  if (record.has_target())
+    describe_pages(spec->app(), record.target().app(), definition);
   if (record.has_target() && record.target().config() != spec->config()) {
     describe_next(record.target(), definition);
     add_next_access(spec->app(), record.target().app(), definition);

@@ -98,6 +98,9 @@ struct service_entry {
   /// These two are not stored; see listener_poller.
   std::map<timestamp, std::map<int, listening>> listened = {};
   bool is_polled = false;
+  /// By configuration and the port's index: the status with which all its
+  /// instances have failed GET /. Not stored; see review_answers().
+  std::map<timestamp, std::map<int, uint32_t>> failing_pages = {};
   /// By InstanceRecord.container: the agents on which the target's containers
   /// have ended, and have left their files. Not stored.
   std::map<uint32_t, std::string> ended_on = {};
