@@ -26,7 +26,10 @@ protected:
     for (auto end = now + length; now < end;
          now += std::chrono::milliseconds{10})
       for (const auto& one : table.take_probes(now)) {
-        table.take_result({one.id, outcome}, now);
+        table.take_result(
+          {one.id, outcome, one.request.empty() ? 0 : page_status}, now);
+        if (!one.request.empty())
+          requests.push_back(one.request);
         ++probes;
       }
     return probes;
@@ -40,13 +43,55 @@ protected:
     const auto& one = report.reaches(0);
     if (one.is_down())
       return "down";
+    if (one.has_page_failure())
+      return std::to_string(one.page_failure());
     return one.answers() ? "answers" : "unknown";
   }
 
   catalog::Service web = sample("/web");
+  uint32_t page_status = 200;
+  std::vector<std::string> requests;
   reach_table table;
   steady_time now = steady_time{} + std::chrono::hours{1};
 };
+
+TEST_F(ReachTest, AsksForThePageUntilItWorksAndAgainInARelease) {
+  web.mutable_definition()->mutable_ports(0)->set_page_host("web.example");
+  put();
+  play(std::chrono::milliseconds{10}, probe_outcome::answered);
+  EXPECT_EQ(reported(), "unknown");
+  for (uint32_t failure : {500, 0}) {
+    auto version = table.version_of("f");
+    page_status = failure;
+    play(std::chrono::seconds{2}, probe_outcome::answered);
+    EXPECT_EQ(reported(), std::to_string(failure));
+    EXPECT_NE(table.version_of("f"), version);
+  }
+  EXPECT_TRUE(
+    requests.at(0).starts_with("GET / HTTP/1.1\r\nHost: web.example\r\n"));
+  page_status = 404;
+  play(std::chrono::seconds{2}, probe_outcome::answered);
+  page_status = 503;
+  play(std::chrono::minutes{1}, probe_outcome::answered);
+  EXPECT_EQ(reported(), "nothing");
+  auto successor = web.instances(0);
+  successor.set_id("~successor");
+  successor.set_awaits_answer(true);
+  *web.add_instances() = successor;
+  put();
+  play(std::chrono::seconds{16}, probe_outcome::answered);
+  catalog::Report report;
+  table.report("f", report);
+  ASSERT_GE(report.reaches_size(), 2);
+  EXPECT_EQ(report.reaches(0).page_failure(), 503U);
+}
+
+TEST_F(ReachTest, SendsNoHostThatWouldAddLinesToTheRequest) {
+  web.mutable_definition()->mutable_ports(0)->set_page_host("a\r\nX: y");
+  put();
+  play(std::chrono::seconds{1}, probe_outcome::answered);
+  EXPECT_TRUE(requests.empty());
+}
 
 TEST_F(ReachTest, NamesAnAwaitedInstanceUntilItsWaitIsOver) {
   web.mutable_instances(0)->set_state(catalog::Instance::STARTING);

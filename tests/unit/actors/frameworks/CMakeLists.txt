@@ -53,6 +53,7 @@ agora_test(actors_job_core_test
           job/backfills_test.cpp job/steps_test.cpp job/join_rounds_test.cpp
           job/demands_test.cpp job/gangs_test.cpp kit/demand_table_test.cpp
           kit/launch_queue_test.cpp kit/task_tracker_test.cpp
+          kit/state_budget_test.cpp
   DEPENDS agora::actors_frameworks_job_core agora::runtime_yaml)
 target_compile_definitions(actors_job_core_test PRIVATE
   AGORA_JOB_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/jobs")

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/frameworks/job/job_health.hpp"
 #include "tests/unit/actors/frameworks/job/machine_fixture.hpp"
 
 namespace agora::jobs {
@@ -25,7 +26,7 @@ TEST_F(JobMachineTest, ABackoffSurvivesAFailoverAndAClockStep) {
 }
 
 TEST_F(JobMachineTest, DrainsRebootsAndLostAgentsUseUpNoRetry) {
-  deploy("/a");
+  deploy("/a", "atMostOnce: false");
   start("/a");
   report(launch("/a"), v1::TASK_KILLED, TaskStatus::REASON_AGENT_DRAINING);
   report(launch("/a"), v1::TASK_FAILED, TaskStatus::REASON_AGENT_RESTARTED);
@@ -55,7 +56,7 @@ TEST_F(JobMachineTest, PrefersTheOriginalFailureToItsReconciliation) {
 }
 
 TEST_F(JobMachineTest, KeepsAReturningTaskUnlessItWasReplaced) {
-  deploy("/a");
+  deploy("/a", "retries: 1");
   start("/a");
   auto task = launch("/a");
   report(task, v1::TASK_UNREACHABLE);
@@ -117,6 +118,63 @@ TEST_F(JobMachineTest, AtMostOnceWaitsForItsAgentUntilAUserGivesUp) {
   answer(machine->commands().stop(run));
   launch("/a", "a2");
   EXPECT_EQ(history("/a"), "REQUESTED RUNNING");
+}
+
+TEST_F(JobMachineTest, OnlyAJobThatMayRepeatReplacesAnUnreachableTask) {
+  for (const auto& [keys, starts] :
+       std::map<std::string, size_t>{{"retries: 0", 0},
+                                     {"array: 1", 0},
+                                     {"retries: 1", 1},
+                                     {"retries: 1, atMostOnce: true", 0},
+                                     {"atMostOnce: false", 1},
+                                     {"preemptible: true", 1},
+                                     {"gang: 1", 1},
+                                     {"origin: {api: chronos}", 1},
+                                     {"origin: {api: metronome}", 1}}) {
+    stored.clear();
+    fail_over();
+    deploy("/a", keys + ", portDefinitions: []");
+    fail_over();
+    EXPECT_EQ(view().jobs.find("/a")->definition().at_most_once(), starts == 0)
+      << keys;
+    if (keys.starts_with("gang"))
+      continue;
+    start("/a");
+    report(launch("/a"), v1::TASK_UNREACHABLE);
+    wait(one_minute);
+    EXPECT_EQ(offer(100, "a2").size(), starts) << keys;
+  }
+}
+
+TEST_F(JobMachineTest, AJobOfAnEarlierReleaseGetsTheNewDefault) {
+  deploy("/a");
+  // Those releases stored the defaults of their time.
+  auto& definition = stored.at("definition/a@1");
+  Job old;
+  ASSERT_TRUE(old.ParseFromString(definition));
+  old.set_at_most_once(false);
+  definition = old.SerializeAsString();
+  fail_over();
+  deploy("/a");
+  EXPECT_EQ(view().jobs.find("/a")->record.version(), 1U);
+  start("/a");
+  report(launch("/a"), v1::TASK_UNREACHABLE);
+  wait(one_minute);
+  EXPECT_THAT(offer(100, "a2"), IsEmpty());
+}
+
+TEST_F(JobMachineTest, ARunThatWaitsForItsAgentIsOverdue) {
+  deploy("/a");
+  start("/a");
+  auto task = launch("/a");
+  report(task, v1::TASK_UNREACHABLE);
+  auto health = [&] {
+    return health_of(machine->parts(), *view().jobs.find("/a"));
+  };
+  EXPECT_STREQ(health().name(), "overdue");
+  EXPECT_THAT(health().reason, HasSubstr("unreachable agent a1"));
+  report(task, v1::TASK_RUNNING);
+  EXPECT_STREQ(health().name(), "fine");
 }
 
 TEST_F(JobMachineTest, AnArrayRetriesOnlyItsFailedIndexes) {

@@ -60,6 +60,9 @@ protected:
       reach.set_instance(instance);
       reach.set_answers(reached.contains(command_of(task)));
       reach.set_is_down(!reach.answers());
+      if (auto failure = page_failures.find(command_of(task));
+          failure != page_failures.end())
+        reach.set_page_failure(failure->second);
     }
     ASSERT_FALSE(machine->commands().report_balancer(name, said));
   }
@@ -126,6 +129,8 @@ protected:
   std::string unlisted_command;
   /// By name: the commands whose instances it reaches.
   std::map<std::string, std::set<std::string>> balancers;
+  /// By command: the status with which it fails GET /.
+  std::map<std::string, uint32_t> page_failures;
   /// What agents report, if anything.
   std::string digest;
   std::string deployment;
@@ -142,6 +147,41 @@ TEST_F(VerdictTest, AVersionThatOnlyABalancerHasSeenAnswerIsKept) {
   release("v3", 8080, with_domain);
   run_for(20'000);
   EXPECT_EQ(count_by(command_of), (counts{{"v2", 1}, {"v3", 1}}));
+}
+
+TEST_F(VerdictTest, AFailingPageKeepsTheOldVersionUnlessThatFailsAlike) {
+  balancers = {{"one", {"v1", "v2"}}};
+  ports["v2"] = 8080;
+  page_failures = {{"v2", 500}};
+  release("v1", 8080, with_domain);
+  run_for(10'000);
+  release("v2", 8080, with_domain);
+  run_for(30'000);
+  EXPECT_EQ(state(), "PENDING");
+  page_failures["v1"] = 503;
+  run_for(20'000);
+  EXPECT_EQ(state(), "FAILED");
+  EXPECT_THAT(
+    verdict_now()["message"].text(),
+    testing::MatchesRegex("/web answers GET / with 500.*still serves."));
+  EXPECT_EQ(count_by(command_of), (counts{{"v1", 1}, {"v2", 1}}));
+  page_failures["v1"] = 500;
+  run_for(10'000);
+  EXPECT_EQ(state(), "SUCCEEDED");
+  EXPECT_EQ(count_by(command_of), (counts{{"v2", 1}}));
+}
+
+TEST_F(VerdictTest, AFailingPageFailsAFirstDeploymentButNotTheHealth) {
+  request("DELETE", "/v2/apps/web");
+  run_for(1'000);
+  balancers = {{"one", {"v1"}}};
+  page_failures = {{"v1", 0}};
+  release("v1", 8080, with_domain);
+  run_for(50'000);
+  EXPECT_EQ(state(), "FAILED");
+  EXPECT_THAT(verdict_now()["message"].text(),
+              testing::HasSubstr("does not answer GET /"));
+  EXPECT_EQ(health_now()["state"].text(), "fine");
 }
 
 TEST_F(VerdictTest, WrongPortFailsAndKeepsTheOldVersionThroughAFailover) {
