@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/doctor/checks.hpp"
+#include "runtime/contract/program_build.hpp"
+#include "runtime/contract/release_window.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -14,6 +16,12 @@ namespace {
 bool takes_tasks(const session::AgentSummary& agent) {
   return agent.state() == "attached" && !agent.has_problem()
          && !agent.has_maintenance();
+}
+
+/// Such an agent needs an upgrade. `agora gone` would end its healthy tasks.
+bool is_refused(const session::AgentSummary& agent) {
+  return agent.state() != "attached" && agent.state() != "gone"
+         && check_release(agent.software());
 }
 
 void examine_agents(const Snapshot& seen, Diagnosis& out) {
@@ -32,6 +40,13 @@ void examine_agents(const Snapshot& seen, Diagnosis& out) {
       add_finding(out, Finding::CRITICAL, "agent", subject_of(one),
                   "cannot start tasks: " + one.problem(),
                   "Repair its machine. It is offered again by itself.");
+    else if (is_refused(one))
+      add_finding(
+        out, Finding::WARNING, "versions", subject_of(one),
+        fmt::format("is {}, and last ran {}, which the masters refuse",
+                    one.state(), program_build{one.software()}.text()),
+        "Install the new release on its machine. If the machine will "
+        "not return, run `agora gone`.");
     else if (one.state() != "attached" && one.maintenance() != "drained")
       add_finding(out, Finding::WARNING, "agent", subject_of(one),
                   "is " + one.state(),

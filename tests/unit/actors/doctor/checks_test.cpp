@@ -3,6 +3,7 @@
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/redaction.hpp"
 #include "actors/doctor/survey.hpp"
+#include "runtime/contract/release.hpp"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
@@ -144,6 +145,15 @@ TEST_F(DoctorTest, FindsWhatTheLeaderKnows) {
   EXPECT_EQ(with(of_master(), "history_problem: 'x'"), "WARNING history");
   seen.mutable_agents()->clear_agents();
   EXPECT_EQ(found(), "CRITICAL agent");
+}
+
+TEST_F(DoctorTest, AMissingAgentOfARefusedReleaseNeedsAnUpgrade) {
+  EXPECT_EQ(with(agent(), "state: 'detached' software: 'agorad 0.1.0 (commit "
+                          "97f74f700000, cluster version 16)'"),
+            "WARNING capacity, WARNING versions");
+  EXPECT_EQ(with(agent(), "state: 'detached' software: 'agorad "
+                            + release_name(this_release) + ".0'"),
+            "WARNING agent, WARNING capacity");
 }
 
 TEST_F(DoctorTest, PreemptibleTasksAreRoomAndReservationsAreNot) {
