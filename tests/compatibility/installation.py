@@ -10,6 +10,7 @@ import unittest.mock
 
 from cluster import BIN as CURRENT
 
+PROGRAMS = "agora", "agorad", "agora-shim", "agora-fetch"
 RELEASE = int(re.match(r"agorad 0\.(\d+)\.", subprocess.check_output(
     [CURRENT / "agorad", "--version"], text=True))[1])
 
@@ -23,9 +24,9 @@ class Installation:
         self.folder.chmod(0o755)
         test.enterContext(unittest.mock.patch("cluster.BIN", self.folder))
 
-    def install(self, programs=CURRENT, renamed=()):
+    def install(self, programs=CURRENT, renamed=(), names=PROGRAMS):
         """`renamed` has pairs of texts to replace in the programs."""
-        for name in "agora", "agorad", "agora-shim", "agora-fetch":
+        for name in names:
             if not (programs / name).exists():
                 continue
             content = (programs / name).read_bytes()

@@ -81,6 +81,18 @@ class ReleaseWindowTest(ApiTest):
         self.assertIn(refusal(TOO_OLD), self.cluster.log("services"))
         self.assertEqual(self.cluster.get("/frameworks")["frameworks"], [])
 
+    def test_a_refused_tenant_restarts_from_the_new_program(self):
+        self.cluster.start_services("--root")
+        self.programs.install_as(TOO_OLD)
+        self.programs.install(names=["agora"])
+        self.cluster.agora("tenant", "create", "team", "--no-wait")
+        eventually(lambda: any(
+            refusal(TOO_OLD) in output.read_text() for output
+            in self.cluster.directory.glob("agent1/sandboxes/*/*/*/*/stderr")))
+        self.programs.install()
+        eventually(lambda: self.tool(
+            "--tenant", "team", "app", "list").returncode == 0)
+
     def test_an_old_balancer_is_refused_and_an_unnamed_one_is_served(self):
         services = self.cluster.start_services()
 

@@ -44,6 +44,8 @@ class ImagesTest(ContainerTest):
             headers={"Accept": "application/vnd.oci.image.manifest.v1+json"},
         ).getheader("Docker-Content-Digest")
         self.assertFails(f"{address}/team/base:2", "manifest unknown")
+        self.assertIn("IMAGE_MISSING",
+                      self.agora("--output", "json", "tasks", "--all"))
         self.assertFails(f"{address}/team/base@sha256:{'0' * 64}", "unknown")
         self.assertRuns(f"{address}/team/base@{digest}")
         self.assertRuns(image)

@@ -106,6 +106,12 @@ class ReadingTest(LogTools, unittest.TestCase):
         [sandbox] = self.sandboxes("flood")
         eventually(lambda: len(list(sandbox.glob(".*.times"))) <= 5)
         self.assertEqual(list(sandbox.glob(".stderr*")), [])
+        task = {"framework_id": sandbox.parts[-3], "task_id": sandbox.parts[-2]}
+        answer = request(self.cluster.http["agent1"], "/agora/logs",
+                         json.dumps({"tasks": [task]}), JSON)
+        [page] = json.loads(answer.data)["tasks"]
+        first_kept = int(page["lines"][0]["text"])
+        self.assertEqual(page["lost_bytes"], (first_kept - 1) * 1000)
 
     def test_a_crash_is_shown_after_the_restart(self):
         self.start_app(

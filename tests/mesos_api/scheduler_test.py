@@ -78,6 +78,8 @@ class SchedulerTest(ApiTest):
         ]:
             with self.subTest(text):
                 self.assertRefused(response, status, text)
+        unknown = request(self.master, "/api/v2")
+        self.assertEqual(unknown.getheader("Agora-Code"), "unknown_request")
         host, port = self.master.split(":")
         with socket.create_connection((host, port)) as half:
             half.sendall((f"POST {PATH} HTTP/1.1\r\nContent-Length: 999\r\n"
