@@ -15,7 +15,7 @@ import uv
 import agora
 import executor_calls as calls
 from cluster import eventually
-from laptop_fixture import Laptop, make_wheel
+from laptop_fixture import Laptop, make_wheel, write_tree
 from python_fixture import ClusterTest
 from secure import IS_ROOT
 
@@ -42,6 +42,21 @@ class RequirementsTest(ClusterTest):
         task = pool.job[1:].replace("/", ".")
         return [*self.cluster.directory.glob(
             f"{agent}/sandboxes/*/*/{task}*/*/environment-*/.complete")]
+
+    def with_uv(self, **env):
+        """Variables that give a worker uv, and hide this machine's pip.conf."""
+        if not (self.laptop.public / "uv").exists():
+            shutil.copy(uv.find_uv_bin(), self.laptop.public)
+        return {"PATH": f"{self.laptop.public}:/usr/bin:/bin",
+                "PIP_CONFIG_FILE": os.devnull, **env}
+
+    def private_index(self):
+        """The URL of an index that has tariff 1.0."""
+        index = self.laptop.public / "private"
+        wheel = self.laptop.wheels / "tariff-1.0-py3-none-any.whl"
+        write_tree(index, {"tariff/index.html":
+                           f'<a href="{wheel.as_uri()}">{wheel.name}</a>'})
+        return index.as_uri()
 
     def test_each_machine_tenant_and_content_has_one_environment(self):
         gate = self.laptop.public / "gate"
@@ -70,14 +85,36 @@ class RequirementsTest(ClusterTest):
         self.assertNotIn(other, found)
 
     def test_uv_installs_if_the_agent_has_it(self):
-        shutil.copy(uv.find_uv_bin(), self.laptop.public)
-        env = {"PATH": f"{self.laptop.public}:/usr/bin:/bin"}
+        env = self.with_uv()
         pool = self.pool(env=env)
         self.assertEqual(pool.tariff()[:2], (0.19, "uv"))
         self.assertEqual(pool.submit(lambda: os.popen("tariff").read())
                          .result(120), "0.19\n")
         with self.assertRaisesRegex(agora.WorkerError, "(?s)agent.*tariff==3"):
             self.pool(line="tariff==3", env=env).submit(abs, 1).result(120)
+
+    def test_the_installer_is_the_one_that_knows_the_private_index(self):
+        index = self.private_index()
+        settings = self.laptop.public / "settings/pip/pip.conf"
+        write_tree(settings.parent, {
+            settings.name: f"[global]\nindex-url = {index}"})
+        for installer, env in (
+                ("pip", {"PIP_INDEX_URL": index}),
+                ("pip", {"PIP_CONFIG_FILE": str(settings)}),
+                ("pip", {"PIP_CONFIG_FILE": str(settings.with_name("missing")),
+                         "XDG_CONFIG_HOME": str(settings.parents[1])}),
+                ("uv", {"UV_DEFAULT_INDEX": index})):
+            with self.subTest(env):
+                pool = self.pool(requirements=["tariff"],
+                                 env=self.with_uv(**env))
+                self.assertEqual(pool.tariff()[:2], (0.16, installer))
+                pool.shutdown()
+
+    def test_an_index_for_uv_is_refused_without_uv(self):
+        pool = self.pool(env={"PATH": "/nowhere",
+                              "UV_INDEX_URL": self.private_index()})
+        with self.assertRaisesRegex(agora.WorkerError, "UV_INDEX_URL.*no uv"):
+            pool.tariff()
 
     def test_the_agents_own_pip_installs_and_a_password_stays_private(self):
         pool = self.pool(python=None, line="tariff==2.0 # hunter2")
@@ -126,7 +163,7 @@ class RequirementsTest(ClusterTest):
         (wheels / "uv").chmod(0o755)
         pool = self.pool(
             line=f"tariff @ file://{wheels}/tariff-2.0-py3-none-any.whl",
-            env={"PATH": f"{wheels}:/usr/bin:/bin"})
+            env=self.with_uv(PATH=f"{wheels}:/usr/bin:/bin"))
         self.assertEqual(pool.tariff()[:2], (0.19, "uv"))
         sandbox = self.built(pool)[0].parents[1]
         with self.subTest("temporary files"):

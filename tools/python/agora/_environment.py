@@ -29,6 +29,8 @@ from ._imports import is_standard, prepend
 INSTALL_SECONDS = 1800
 OUTPUT_BYTES_LIMIT = 8000
 COMPLETE = ".complete"
+# In the names of all settings that say where libraries come from.
+SOURCE = re.compile(r"index|find.links", re.IGNORECASE)
 
 
 class InstallError(Exception):
@@ -47,10 +49,48 @@ def has_url(files: dict[str, bytes]) -> bool:
         b"://" in re.sub(rb"(?m)(^|\s)#.*", b"", one) for one in files.values())
 
 
+def source_variables(prefix: str) -> list[str]:
+    return sorted(name for name in os.environ
+                  if name.startswith(prefix) and SOURCE.search(name))
+
+
+def pip_files_name_source() -> bool:
+    setting = os.environ.get
+    if setting("PIP_CONFIG_FILE") == os.devnull:
+        return False
+    bases = [*(setting("XDG_CONFIG_DIRS") or "/etc/xdg").split(":"),
+             setting("XDG_CONFIG_HOME") or "~/.config"]
+    folders = ["/etc", "~/.pip", sys.prefix, *(f"{base}/pip" for base in bases)]
+    for file in (setting("PIP_CONFIG_FILE", ""),
+                 *(f"{folder}/pip.conf" for folder in folders)):
+        with suppress(OSError):
+            if SOURCE.search(
+                    Path(os.path.expanduser(file)).read_text(errors="replace")):
+                return True
+    return False
+
+
+def choose_uv() -> str | None:
+    """Returns the path of uv, or None for pip.
+
+    Each ignores the other's settings, and would take a private library's name
+    from the public index.
+    """
+    if source_variables("PIP_"):
+        return None
+    uv = shutil.which("uv")
+    if not (variables := source_variables("UV_")):
+        return None if pip_files_name_source() else uv
+    if not uv:
+        raise InstallError(f"{variables[0]} is set, but the worker's PATH has "
+                           "no uv; install it, or set PIP_INDEX_URL")
+    return uv
+
+
 def name_of(requirements: tuple[dict[str, bytes], str]) -> str:
     # Nothing is synced, so a power loss may have left incomplete files.
     boot = Path("/proc/sys/kernel/random/boot_id").read_text()
-    options = variables_of(requirements[0])
+    options = variables_of(requirements[0]), choose_uv()
     return "environment-" + digest(repr(
         (requirements, sys.version, sys.executable, boot, options)).encode())
 
@@ -66,7 +106,7 @@ def try_lock(folder: object, held: ExitStack) -> bool:
 
 
 def installer(channel: Channel, folder: str) -> list[str]:
-    if uv := shutil.which("uv"):
+    if uv := choose_uv():
         return [uv, "pip", "install", "--python", sys.executable, "--no-cache",
                 "--compile-bytecode"]
     pip = ["-m", "pip"]
