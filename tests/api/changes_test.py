@@ -32,6 +32,52 @@ class ChangesTest(ApiTest):
                             token=token)
         self.await_audit(action="set_secret", target="db/key", role="shop")
 
+    def test_a_repository_is_lost_only_by_force(self):
+        def change_time():
+            [record] = [record for record in self.call("GET secrets")["records"]
+                        if record["secret"]["name"] == name]
+            return record["at_ns"]
+
+        name = "repositories/offsite"
+        (password := self.cluster.directory / "password").write_text("sesame")
+        add = ("repository", "add", "offsite", "/srv/backups",
+               "--password-file", password)
+        self.agora(*add)
+        added = change_time()
+        self.assertCode(409, "conflict", f"PUT secrets/{name}", b"typed")
+        self.assertCode(409, "conflict", f"DELETE secrets/{name}")
+        self.assertFails("only copy", "secret", "set", f"/{name}", stdin="x")
+        self.assertFails("only copy", "secret", "remove", name)
+        self.assertEqual(change_time(), added)
+        self.call(f"PUT secrets/{name}?force=true", b"typed")
+        self.agora(*add, "--replace")
+        self.assertGreater(change_time(), added)
+        self.agora("repository", "remove", "offsite")
+        self.assertNotIn("offsite", self.agora("repository", "list"))
+
+    def test_a_secret_is_set_only_if_new(self):
+        route = "PUT secrets/blog/key?only_new=true"
+        token = self.create_token("--project", "blog")
+        for _repeat in range(2):
+            self.call(route, b"first", token=token)
+        self.assertCode(409, "conflict", route, b"second", token=token)
+        self.assertEqual(self.agora("run", "--secret", "KEY=blog/key", "--",
+                                    "printenv", "KEY"), "first\n")
+
+    def test_a_nodes_token_is_revoked_only_by_force(self):
+        for name in "services", "discovery@10.0.0.1":
+            made = self.call("POST tokens", {"level": "OPERATOR", "name": name})
+            listed = made["principal"]["id"]
+            self.assertCode(409, "conflict", f"DELETE tokens/{listed}")
+            self.assertCode(409, "conflict", f"PUT revocations/{listed}")
+            self.assertFails("--force", "token", "revoke", listed)
+            self.agora("whoami", token=made["token"])
+            if name == "services":
+                self.call(f"DELETE tokens/{listed}?force=true")
+            else:
+                self.agora("token", "revoke", listed, "--force")
+            self.assertFails("token", "whoami", token=made["token"])
+
     def test_an_invitation_gives_one_token_until_that_is_revoked(self):
         invitation = self.call("POST invitations", {
             "level": "VIEWER", "name": "guest"})["token"]

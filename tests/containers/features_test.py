@@ -35,6 +35,7 @@ class FeaturesTest(ContainerTest):
     """
 
     has_services = True
+    master_flags = (f"--allow-user={NOBODY}",)
 
     @classmethod
     def setUpClass(cls):

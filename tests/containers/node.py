@@ -55,6 +55,7 @@ def own_cgroups_root():
 
 class ContainerTest(unittest.TestCase):
     agent_flags = ()
+    master_flags = ()
     has_services = False
     kill_grace = "1s"
 
@@ -73,6 +74,7 @@ class ContainerTest(unittest.TestCase):
         cls.cgroups_root = cls.enterClassContext(own_cgroups_root())
         cls.cluster = Cluster(
             resources="cpus:64;mem:16384",
+            master_flags=cls.master_flags,
             agent_flags=[
                 "--cgroups-root",
                 cls.cgroups_root,

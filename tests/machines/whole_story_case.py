@@ -121,7 +121,7 @@ class Shop:
         for holder in (one["token"]["principal"] for one in records["records"]):
             _, is_a_servers, address = holder["name"].partition("@")
             if is_a_servers and address not in alive:
-                self.agora("token", "revoke", holder["id"])
+                self.agora("token", "revoke", "--force", holder["id"])
 
     def in_web(self, *words):
         return self.agora("exec", "/store/web", "--", *words)

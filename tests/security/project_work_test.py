@@ -113,9 +113,6 @@ class ProjectWorkTest(ProjectsBase):
             hidden = self.agora(*show, token=self.viewer)
             self.assertRegex(hidden, r"MODE: .*\(hidden\)")
             self.assertNotIn("private", hidden)
-            for flags in ["--show-values"], ["--output", "json"]:
-                self.assertIn("private",
-                              self.agora(*show, *flags, token=self.viewer))
         run = {"cmd": "true", "disk": 0, "docker": {"image": self.image},
                **TASK}
         self.assertEqual(

@@ -33,7 +33,7 @@ class MoveHostsTest(MoveTest):
         return moved
 
     def test_agents_without_root(self):
-        self.start(agents=0)
+        self.start(agents=0, master_flags=["--allow-user=65534"])
         programs = self.cluster.directory
         programs.chmod(0o1777)
         for name in "agorad", "agora-shim", "agora-fetch":
