@@ -259,7 +259,7 @@ class TenantTest(PoolTest):
         future = self.pool().submit(lambda given: given[::-1], data)
         self.assertTrue(future.result(120) == data[::-1])
 
-    def test_the_sandbox_that_viewers_read_has_none_of_the_modules(self):
+    def test_the_sandbox_has_none_of_the_modules(self):
         pool = self.pool()
         pool.submit(calls.divide, 1).result(120)
         sandbox = pool.submit(os.getenv, "MESOS_SANDBOX").result(120)

@@ -139,7 +139,7 @@ class SnakemakeTenantTest(unittest.TestCase):
         self.addCleanup(os.umask, os.umask(0))
         self.enterContext(mock.patch.dict(os.environ, WORD="hidden"))
         code, output = outcome(work, CHAIN, "--envvars", "WORD")
-        self.assertIn("all viewers could read the value of WORD", output)
+        self.assertIn("would store WORD unencrypted", output)
         code, output = outcome(
             work, CHAIN, "--envvars", "WORD", "--agora-definition", json.dumps({
                 "env": {"WORD": {"secret": "word"}},

@@ -82,7 +82,7 @@ def write_files(folder: str, files: "dict[str, bytes]") -> None:
 
 
 def make_folder() -> str:
-    """Viewers can read the sandbox, and other tasks of this user /tmp."""
+    """Operators can read the sandbox, and other tasks of this user /tmp."""
     place = "/dev/shm" if os.access("/dev/shm", os.W_OK) else "/tmp"
     folder = "%s/agora-python-%s" % (place, os.urandom(8).hex())
     os.mkdir(folder, 0o700)

@@ -121,7 +121,7 @@ def installer(channel: Channel, folder: str) -> list[str]:
 
 def install(command: list[str], target: Path, private: Path,
             uses_url: bool) -> None:
-    """A URL may hold a password, and viewers can read the sandbox."""
+    """A URL may hold a password, and operators can read the sandbox."""
     # Other tasks of this user may be able to write in /tmp. `private` counts
     # as memory, so it is used only if a clone or a download may record a URL.
     scratch = (private if uses_url else target.parent) / "installing"

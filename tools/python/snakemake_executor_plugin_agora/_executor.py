@@ -151,7 +151,7 @@ class Executor(RemoteExecutor):
         exposed = sorted(set(env) - set(keys["env"]))
         if exposed and self._caller["secure"]:
             raise agora.Error(
-                f"all viewers could read the value of {', '.join(exposed)}; "
+                f"the cluster would store {', '.join(exposed)} unencrypted; "
                 "give each a secret or a text, as in --agora-definition "
                 f"'{{env: {{{exposed[0]}: {{secret: NAME}}}}}}'")
         if SharedFSUsage.SOFTWARE_DEPLOYMENT in storage.shared_fs_usage:
