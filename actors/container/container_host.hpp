@@ -12,6 +12,7 @@ namespace agora {
 
 class disk_meter;
 class network_host;
+class volume_copy;
 
 /// Where an image's container sees its sandbox, as in Mesos.
 inline constexpr std::string_view image_sandbox = "/mnt/mesos/sandbox";
@@ -101,6 +102,17 @@ public:
 
   /// See posix_launcher_options.
   virtual bool destroy_cgroups(const std::string& key) = 0;
+
+  /// What the runner of a backup waits for; null if its form needs no copy.
+  /// @param headroom The share of each disk that the copy leaves free.
+  virtual std::shared_ptr<volume_copy> plan_copy(const container_start&,
+                                                 double /*headroom*/) const {
+    return nullptr;
+  }
+
+  /// Ends a pause that a volume_copy has left behind.
+  virtual void thaw(const container_id&) {
+  }
 
   /// Gives a borrower the ordinary CPU priority.
   virtual void end_idling(const container_id&) {

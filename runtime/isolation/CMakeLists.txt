@@ -11,7 +11,7 @@ agora_library(runtime/isolation
           image_check.cpp image_config.cpp image_layers.cpp layer_store.cpp
           registry_login.cpp seccomp_profile.cpp
           deletion_watch.cpp orphan_inodes.cpp program_runners.cpp
-          thread_descriptors.cpp volume_seed.cpp
+          task_pause.cpp thread_descriptors.cpp volume_seed.cpp
   DEPENDS agora::runtime_network
           agora::runtime_json agora::runtime_process agora::runtime_security
           agora::runtime_validation ${AGORA_LIBSECCOMP} ${AGORA_LIBEXT2FS})

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/backup/lineage_policy.hpp"
+#include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora-fetch/dump_stream.hpp"
 #include "tools/agora-fetch/volume_job.hpp"
@@ -127,12 +128,15 @@ struct backup_writer : volume_job {
                                  "--tag=" + tags_of(own)});
       return judge(own, dump.store(program, call));
     }
+    const auto& form = own.summary.form();
+    if (auto err = form == runner::paused_form ? dump_stream{files}.await_copy() : status{})
+      return err;
     uint64_t bytes = 0;
     call.input = scratch / "files";
     std::ofstream names{call.input};
     for (const auto& name : own.summary.volumes()) {
       if (auto err
-          = survey_volume(name, work.form() == VolumeWork::SNAPSHOT, bytes))
+          = survey_volume(name, form == runner::snapshot_form, bytes))
         return err;
       // Restic would store the link itself.
       if (fs::is_symlink(name))
@@ -165,7 +169,7 @@ struct backup_writer : volume_job {
       return err;
     }
     // An app that runs deletes files all the time.
-    if (work.form() == VolumeWork::LIVE
+    if (own.summary.form() == "live"
         && std::ranges::all_of(
           split_words(program.log, "\n"), [](const auto& line) {
             return line.ends_with("no such file or directory")

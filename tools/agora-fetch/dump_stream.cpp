@@ -58,6 +58,13 @@ status dump_stream::await_output() {
   return watch();
 }
 
+status dump_stream::await_copy() {
+  while (end_.empty())
+    if (watch())
+      return fail(errc::io_failed, end_);
+  return {};
+}
+
 status dump_stream::store(restic& program, restic_call call) {
   call.input = files_ / runner::data;
   call.check = [this] {

@@ -17,6 +17,9 @@ public:
   /// Waits until the command has printed something.
   status await_output();
 
+  /// Waits for the copy that the agent makes in place of running a command.
+  status await_copy();
+
   /// Whether a failure within the command's pipe would go unnoticed.
   bool has_unchecked_pipe() const {
     return has_unchecked_pipe_;

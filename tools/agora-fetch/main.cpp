@@ -10,6 +10,7 @@
 #include "runtime/http/download.hpp"
 #include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_layers.hpp"
+#include "runtime/isolation/task_pause.hpp"
 #include "runtime/json/base64.hpp"
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
@@ -186,6 +187,10 @@ int main(int count, char** arguments) {
     return agora::run_volume_work();
   if (count == 2 && std::string_view{arguments[1]} == "build")
     return agora::run_build();
+  if (count > 1 && std::string_view{arguments[1]} == "resume") {
+    agora::guard_pause({arguments + 2, arguments + count});
+    return 0;
+  }
   if (count > 1 && std::string_view{arguments[1]} == "cluster")
     return agora::report(
       agora::run_cluster_work({arguments + 2, arguments + count}));

@@ -28,6 +28,8 @@ using v1::VolumeWork;
 tagged_backup present_backup(const volume_job& job) {
   auto own = backup_of(job.work);
   std::error_code none;
+  if (auto form = fs::read_symlink(job.files / runner::form, none); !none)
+    own.summary.set_form(form);
   own.summary.set_host(fs::read_symlink(job.files / runner::host, none));
   for (const auto& link :
        fs::directory_iterator{job.files / runner::identities, none})

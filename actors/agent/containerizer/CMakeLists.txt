@@ -5,7 +5,7 @@ agora_library(actors/agent/containerizer ACTORS
           container_requests.cpp containerizer_actor.cpp descriptor_limits.cpp
           descriptor_shares.cpp disk_cleanup.cpp disk_jobs.cpp disk_limits.cpp
           volume_sizes.cpp container_entries.cpp successor_pulls.cpp
-          shared_look_ups.cpp
+          shared_look_ups.cpp paused_copies.cpp
           exclusive_ports.cpp hidden_disks.cpp host_cleanup.cpp
           launch_progress.cpp port_scan.cpp process/process_limits.cpp
           process/process_spec.cpp process/tenant_program.cpp

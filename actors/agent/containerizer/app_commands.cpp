@@ -17,7 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::milliseconds tending_interval{50};
 /// A link to the id of the command's container, so that a restarted agent does
 /// not run the command again.
 constexpr auto command_link = "command";
@@ -99,12 +98,6 @@ std::string outcome_of(const held_container* command) {
   return exited->status.success() ? runner::success : to_string(exited->status);
 }
 
-/// Only the first outcome counts.
-bool tell_runner(const fs::path& files, const std::string& outcome) {
-  return ::symlink(outcome.c_str(), (files / runner::end).c_str()) == 0
-         || errno == EEXIST;
-}
-
 /// A trial's copy has no executor, so this ends and forgets it with its runner.
 void follow_runner(containerizer_ptr self, const container_id& task,
                    const container_id& id) {
@@ -156,6 +149,17 @@ bool tend_copy(containerizer_ptr self, const held_container& task,
 
 } // namespace
 
+bool is_runner_ready(const fs::path& files) {
+  const unique_fd log{
+    ::open((files / runner::log).c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC)};
+  return static_cast<bool>(log);
+}
+
+bool tell_runner(const fs::path& files, const std::string& outcome) {
+  return ::symlink(outcome.c_str(), (files / runner::end).c_str()) == 0
+         || errno == EEXIST;
+}
+
 void tend_app_command(containerizer_ptr self, const container_id& id,
                       container_id command) {
   auto files = runner_files(self->state.options.work_dir, id);
@@ -166,9 +170,7 @@ void tend_app_command(containerizer_ptr self, const container_id& id,
   auto is_over = task == nullptr || task->end
                  || !(task->what.config->trial_copy
                       || runs_in_app(*task->what.config->volume_work));
-  if (!is_over
-      && unique_fd{::open((files / runner::log).c_str(),
-                          O_WRONLY | O_NONBLOCK | O_CLOEXEC)}
+  if (!is_over && is_runner_ready(files)
       && (!task->what.config->trial_copy || tend_copy(self, *task, files))) {
     if (command.empty())
       command = start_app_command(self, task->what, files);

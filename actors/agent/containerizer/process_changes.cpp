@@ -6,6 +6,7 @@
 #include "actors/agent/containerizer/backup_tasks.hpp"
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
+#include "actors/agent/containerizer/paused_copies.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/shared_look_ups.hpp"
 #include "actors/agent/containerizer/usage/lending.hpp"
@@ -94,6 +95,9 @@ void process_runs(containerizer_ptr self, held_container& which,
                   const process_started& how) {
   auto id = which.what.container;
   which.process = how;
+  // The last agent may have been killed together with the guard of a pause.
+  if (how.reattached && self->state.options.host && !which.what.volumes.empty())
+    self->state.options.host->thaw(id);
   start_use_meter(self, which);
   if (has_exclusive_ports(self, which.what))
     watch_ports(self);
@@ -115,8 +119,10 @@ void process_runs(containerizer_ptr self, held_container& which,
   advance(self, id,
           which.machine.process_started(
             {id, how.reattached, which.networks, std::move(digest)}));
-  if (self->state.options.host && has_volume_work(which.what))
+  if (self->state.options.host && has_volume_work(which.what)) {
     tend_app_command(self, id);
+    tend_paused_copy(self, id);
+  }
 }
 
 void process_ended(containerizer_ptr self, held_container& which,

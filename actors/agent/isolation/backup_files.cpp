@@ -17,6 +17,7 @@
 #include <sys/vfs.h>
 
 #include <climits>
+#include <set>
 
 namespace agora {
 
@@ -24,10 +25,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Beside the runner's files: links to what is mounted, to the snapshots, and to
-// the volumes of a trial.
+// Beside the runner's files: links to what is mounted, to the snapshots, to the
+// directories around copies, and to the volumes of a trial.
 constexpr auto source_links = "sources";
 constexpr auto snapshot_links = "snapshots";
+constexpr auto copy_links = "copies";
 constexpr auto scratch_links = "scratch";
 
 /// The volume's path in a snapshot of the subvolume around it. Volumes in one
@@ -72,17 +74,59 @@ result<fs::path> snapshot_volume(const fs::path& own, const fs::path& volume) {
   return link / real.lexically_relative(top);
 }
 
+/// For a backup that names no form: takes a snapshot if that shows all volumes
+/// at one moment.
+/// @returns the target of runner::form.
+const char* choose_form(const fs::path& own,
+                        const std::vector<worked_volume>& volumes) {
+  // Each subvolume has a device number of its own.
+  std::set<dev_t> devices;
+  for (const auto& volume : volumes) {
+    struct stat info {};
+    if (check_disk_of(volume.directory)
+        || ::stat(volume.directory.c_str(), &info) != 0)
+      return runner::paused_form;
+    devices.insert(info.st_dev);
+  }
+  return devices.size() == 1 && snapshot_volume(own, volumes[0].directory)
+           ? runner::snapshot_form
+           : runner::paused_form;
+}
+
+/// An empty directory on the volume's disk, so that a copy can share blocks.
+/// Only the agent can enter the one around it: the copy has the app's owners.
+result<fs::path> prepare_copy(const fs::path& own,
+                              const worked_volume& volume) {
+  auto place = volume.directory.parent_path().parent_path() / ".copies"
+               / (own.filename().string() + "."
+                  + std::to_string(std::hash<std::string>{}(volume.name)));
+  // The link comes first, so that a crash leaves no unknown copy.
+  fs::create_symlink(place, own / copy_links / volume.name);
+  if (auto err = sync_upwards(own / copy_links, 4))
+    return err;
+  make_directories(place.parent_path(), 0711);
+  if (auto code = make_directories(place / "data", 0700))
+    return path_failure("make", place, code.value());
+  return place / "data";
+}
+
 /// The directory that the runner gets for a volume.
+/// @param form That of a backup, if the agent has chosen it.
 result<fs::path> prepare_source(const fs::path& own,
                                 const container_config& config,
-                                const fs::path& path, const user_ids& user) {
+                                const worked_volume& volume,
+                                std::string_view form, const user_ids& user) {
+  const auto& path = volume.directory;
   if (auto err = check_disk_of(path))
     return err;
   if (config.volume_work->type() == v1::VolumeWork::BACKUP) {
     if (!fs::exists(path))
       return fail(errc::not_found,
                   "volume " + path.filename().string() + " has no data");
-    return config.volume_work->form() == v1::VolumeWork::SNAPSHOT
+    if (form == runner::paused_form)
+      return prepare_copy(own, volume);
+    return form == runner::snapshot_form
+               || config.volume_work->form() == v1::VolumeWork::SNAPSHOT
              ? snapshot_volume(own, path)
              : path;
   }
@@ -118,6 +162,29 @@ void link_origin(const fs::path& work_dir, const v1::VolumeWork& work,
 
 } // namespace
 
+fs::path copy_of_volume(const fs::path& files, const std::string& name) {
+  return files.parent_path() / copy_links / name / "data";
+}
+
+status hand_over_copies(const fs::path& files) try {
+  for (const auto& link :
+       fs::directory_iterator{files.parent_path() / copy_links}) {
+    auto given = files / runner::volumes / link.path().filename();
+    if (!fs::is_symlink(given))
+      continue;
+    // The runner has no mounts. Its user is the owner of its FIFOs.
+    if (struct stat user{};
+        ::stat((files / runner::log).c_str(), &user) != 0
+        || ::chown(link.path().c_str(), user.st_uid, user.st_gid) != 0)
+      return path_failure("hand over", link, errno);
+    if (fs::is_empty(given) && fs::remove(given))
+      make_directories(given, 0755);
+  }
+  return {};
+} catch (const fs::filesystem_error& error) {
+  return fail(errc::io_failed, error.what());
+}
+
 status make_backup_files(const fs::path& work_dir, const container_start& what,
                          bool is_mounted) try {
   const auto& work = *what.config->volume_work;
@@ -128,7 +195,7 @@ status make_backup_files(const fs::path& work_dir, const container_start& what,
     return user.error();
   for (const auto& path :
        {files / runner::volumes, files / runner::identities, own / source_links,
-        own / snapshot_links, own / scratch_links})
+        own / snapshot_links, own / copy_links, own / scratch_links})
     make_directories(path, 0755);
   link_origin(work_dir, work, files);
   if (is_mounted)
@@ -142,14 +209,21 @@ status make_backup_files(const fs::path& work_dir, const container_start& what,
                        : ::chown(fifo.c_str(), user->uid, user->gid))
              != 0)
       return path_failure("make", fifo, errno);
-  for (const auto& one : worked_volumes(work_dir, work)) {
-    auto source = prepare_source(own, *what.config, one.directory, *user);
+  auto volumes = worked_volumes(work_dir, work);
+  std::string form;
+  if (work.type() == v1::VolumeWork::BACKUP && !work.has_form()) {
+    form = choose_form(own, volumes);
+    fs::create_symlink(form, files / runner::form);
+  }
+  for (const auto& one : volumes) {
+    auto source = prepare_source(own, *what.config, one, form, *user);
     if (!source)
       return source.error();
     fs::create_symlink(*source, own / source_links / one.name);
     // Restic reaches a linked volume only through its entries.
     if (is_mounted
-        || (work.type() == v1::VolumeWork::BACKUP && fs::is_empty(*source)))
+        || (work.type() == v1::VolumeWork::BACKUP && form != runner::paused_form
+            && fs::is_empty(*source)))
       make_directories(files / runner::volumes / one.name, 0755);
     else
       fs::create_symlink(*source, files / runner::volumes / one.name);
@@ -196,6 +270,14 @@ status remove_backup_files(const fs::path& work_dir,
           != 0
         && errno != ENOENT)
       return path_failure("delete the snapshot", path, errno);
+  }
+  // Not through the trash, because the next attempt needs the room.
+  for (const auto& link : fs::directory_iterator{own / copy_links, code}) {
+    auto path = fs::read_symlink(link, code);
+    if (auto parent = open_directory(path.parent_path()))
+      if (auto left = remove_tree(parent.get(), path.filename());
+          left && left != std::errc::no_such_file_or_directory)
+        return path_failure("delete the copy", path, left.value());
   }
   for (const auto& link : fs::directory_iterator{own / scratch_links, code})
     if (auto err = remove_volume(fs::read_symlink(link, code)))

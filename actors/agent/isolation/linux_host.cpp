@@ -11,6 +11,7 @@
 #include "actors/agent/isolation/container_groups.hpp"
 #include "actors/agent/isolation/container_images.hpp"
 #include "actors/agent/isolation/container_setup.hpp"
+#include "actors/agent/isolation/copy/paused_copy.hpp"
 #include "actors/agent/isolation/device_planner.hpp"
 #include "actors/agent/isolation/external_mounts.hpp"
 #include "actors/agent/isolation/host_probe.hpp"
@@ -364,6 +365,16 @@ public:
 
   std::optional<uint64_t> working_set(const container_id& container) override {
     return planner_.facts().cgroups.working_set(container.text());
+  }
+
+  std::shared_ptr<volume_copy> plan_copy(const container_start& runner,
+                                         double headroom) const override {
+    return make_paused_copy(work_dir_, runner, planner_.facts().cgroups,
+                            headroom, fetcher_.program);
+  }
+
+  void thaw(const container_id& container) override {
+    thaw_container(planner_.facts().cgroups, container);
   }
 
   void end_idling(const container_id& container) override {

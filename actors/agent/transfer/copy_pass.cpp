@@ -4,6 +4,7 @@
 
 #include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/disk_access.hpp"
+#include "actors/agent/sandbox/file_changes.hpp"
 #include "actors/agent/sandbox/staged_volumes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "runtime/base/directories.hpp"

@@ -3,6 +3,7 @@
 #include "actors/agent/transfer/transfer_worker.hpp"
 
 #include "actors/agent/sandbox/data_marks.hpp"
+#include "actors/agent/sandbox/file_changes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"

@@ -2,14 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/tree_listing.hpp"
 
-#include "actors/agent/sandbox/tree_removal.hpp"
+#include "actors/agent/sandbox/file_changes.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/security/crypto.hpp"
 
-#include <linux/magic.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
-#include <sys/xattr.h>
 
 #include <array>
 #include <ctime>
@@ -70,26 +67,6 @@ uint64_t listing_hash(const std::string& name, Numbers... numbers) {
   return hash;
 }
 
-/// Whether the first write to a synced page of a mapped file sets its ctime.
-bool has_reliable_ctimes(const std::filesystem::path& root) {
-  struct statfs disk {};
-  return ::statfs(root.c_str(), &disk) == 0
-         && (disk.f_type == EXT4_SUPER_MAGIC || disk.f_type == XFS_SUPER_MAGIC
-             || disk.f_type == BTRFS_SUPER_MAGIC);
-}
-
-/// A `write` sets the ctime only as it begins. If rsync overtook a long one, no
-/// later pass would look for its end. But it holds the inode's lock, and Linux
-/// takes that lock before it refuses to remove an attribute of no namespace.
-/// If a write hangs, the leader undoes the move for its lack of progress.
-/// @returns whether the writes that began before this call have ended.
-bool await_writes(const tree_entry& file) {
-  auto path = "/proc/self/fd/" + std::to_string(file.parent) + "/" + file.name;
-  // An agent without root is refused a read-only file, also under the lock.
-  return ::lremovexattr(path.c_str(), "none") != 0
-         && (errno == EOPNOTSUPP || errno == EACCES);
-}
-
 } // namespace
 
 result<volume::CopyListing> list_tree(const std::filesystem::path& root,
@@ -108,8 +85,11 @@ result<volume::CopyListing> list_tree(const std::filesystem::path& root,
                                   is_file ? info.st_mtime : 0,
                                   with_owners ? info.st_uid : 0,
                                   with_owners ? info.st_gid : 0));
+    // If a write hangs, the leader undoes the move for its lack of progress.
     if (is_file && info.st_ctime < settled && all.stamps().size() < stamps_limit
-        && (!is_in_use || await_writes(one)))
+        && (!is_in_use
+            || await_writes(unique_fd{::openat(
+              one.parent, one.name, O_PATH | O_NOFOLLOW | O_CLOEXEC)})))
       (*all.mutable_stamps())[listing_hash(one.path)]
         = listing_hash("", info.st_ino, info.st_ctime, info.st_ctim.tv_nsec);
     return true;
@@ -145,13 +125,6 @@ result<uint64_t> mark_changed_files(const std::filesystem::path& root,
   if (err)
     return err;
   return unchanged;
-}
-
-status sync_file_system(const std::filesystem::path& directory) {
-  auto opened = open_directory(directory);
-  return opened && ::syncfs(opened.get()) == 0
-           ? status{}
-           : path_failure("sync", directory, errno);
 }
 
 } // namespace agora

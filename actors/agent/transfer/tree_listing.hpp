@@ -26,7 +26,4 @@ result<uint64_t> mark_changed_files(const std::filesystem::path& root,
                                     const volume::CopyListing& before,
                                     const volume::CopyListing& now);
 
-/// Writes all dirty data of the file system that has this directory.
-status sync_file_system(const std::filesystem::path& directory);
-
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/volume_switch.hpp"
 
+#include "actors/agent/sandbox/file_changes.hpp"
 #include "actors/agent/sandbox/retained_volumes.hpp"
 #include "actors/agent/transfer/tree_listing.hpp"
 #include "runtime/base/directories.hpp"

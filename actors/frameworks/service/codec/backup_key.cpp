@@ -119,7 +119,7 @@ void warn_of_blank_dump(const json_value& backup, const std::string& path,
                             &json_object::value_type::first)
            > 0)
     found.warn(path + "/command",
-               "has no value, so the files are backed up while the app runs");
+               "has no value, so the files are backed up in place of a dump");
 }
 
 void validate_backup(const App& app, const std::string& path, findings& found) {

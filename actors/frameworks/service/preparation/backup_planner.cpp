@@ -60,6 +60,9 @@ BackupJob common_backup_job(const service_context& context, const App& app) {
     work.set_form(VolumeWork::STOPPED);
   else if (rule.files() == "snapshot")
     work.set_form(VolumeWork::SNAPSHOT);
+  // Without a form, the agent chooses a consistent one that its disk allows.
+  else if (rule.files() == "live")
+    work.set_form(VolumeWork::LIVE);
   return job;
 }
 

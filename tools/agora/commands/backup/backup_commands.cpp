@@ -29,6 +29,8 @@ std::string trial_of_backup(const volume::Backup& one) {
 const char* doubt_of_backup(const volume::Backup& one) {
   if (one.is_suspect())
     return one.bytes() == 0 ? "empty" : "far smaller";
+  if (one.form() == "live")
+    return "may be inconsistent";
   return one.has_unchecked_pipe() ? "pipe not checked" : "";
 }
 

@@ -67,8 +67,9 @@ function LastRestore({app, run}: {app: JobKey, run: string}) {
   </Card>;
 }
 
-function noteOf({is_suspect, tried_seconds: tried, has_passed}: Backup) {
+function noteOf({form, is_suspect, tried_seconds: tried, has_passed}: Backup) {
   return [is_suspect && "empty, or far smaller than the last",
+    form === "live" && "may be inconsistent",
     tried && `${has_passed ? "passed" : "failed"} its trial ${ago(tried)}`]
     .filter(Boolean).join("; ");
 }
