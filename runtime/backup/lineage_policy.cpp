@@ -39,6 +39,8 @@ void add_expired(const std::vector<const tagged_backup*>& newest_first,
     if (stays || is_last_proven || keep == 0)
       continue;
     ids.push_back(summary.id());
+    if (!one->seal.empty())
+      ids.push_back(one->seal);
     ids.insert(ids.end(), one->trials.begin(), one->trials.end());
   }
 }

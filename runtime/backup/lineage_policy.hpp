@@ -22,9 +22,9 @@ inline bool is_suspect(const tagged_backup& backup) {
   return backup.summary.bytes() < backup.least_bytes;
 }
 
-/// The snapshots beyond the `keep` of their lineage's newest backup, with the
-/// records of their trials. A suspect backup displaces no good one, and the
-/// last one that has passed a trial stays.
+/// The snapshots beyond the `keep` of their lineage's newest backup, with their
+/// seals and the records of their trials. A suspect backup displaces no good
+/// one, and the last one that has passed a trial stays.
 std::vector<std::string> expired_backups(const tagged_backups& all);
 
 } // namespace agora

@@ -13,6 +13,13 @@
 
 namespace agora {
 
+namespace {
+
+/// What `restic backup` prints of a snapshot's id.
+constexpr size_t short_id_bytes = 8;
+
+} // namespace
+
 tagged_backup backup_of(const v1::VolumeWork& work) {
   tagged_backup made{{}, work.tenant(), work.app(), work.keep()};
   made.summary.set_instance(work.instance());
@@ -30,7 +37,7 @@ std::string lineage_key(const tagged_backup& backup) {
 }
 
 std::string tags_of(const tagged_backup& backup) {
-  auto tags = "agora=1," + lineage_key(backup) + ",form="
+  auto tags = "agora=1,needs=seal," + lineage_key(backup) + ",form="
               + backup.summary.form() + ",keep=" + std::to_string(backup.keep);
   if (backup.summary.has_bytes())
     tags += ",bytes=" + std::to_string(backup.summary.bytes());
@@ -45,13 +52,16 @@ std::string tags_of(const tagged_backup& backup) {
   return tags;
 }
 
-result<tagged_backups> read_snapshots(std::string_view json) {
+result<tagged_backups> read_snapshots(std::string_view json,
+                                      tagged_backups& unsealed) {
   auto list = parse_json(json, {.values = json.size()});
   if (!list)
     return list.error();
   std::multimap<std::chrono::milliseconds, tagged_backup> by_time;
   std::multimap<std::chrono::milliseconds, std::map<std::string, std::string>>
     trials;
+  // By the short id of each snapshot that needs a seal, or has one.
+  std::map<std::string, std::string> seals;
   for (const auto& snapshot : list->items()) {
     volume::Backup one;
     std::map<std::string, std::string> tags;
@@ -68,8 +78,12 @@ result<tagged_backups> read_snapshots(std::string_view json) {
     tags["id"] = snapshot["id"].text();
     if (tags["agora"] == "trial" && time)
       trials.emplace(*time, tags);
+    if (tags["agora"] == "seal")
+      seals[tags["of"]] = tags["id"];
     if (tags["agora"] != "1" || !time)
       continue;
+    if (tags["needs"] == "seal")
+      seals.try_emplace(tags["id"].substr(0, short_id_bytes));
     one.set_id(tags["id"]);
     one.set_seconds(time->count() / 1000);
     one.set_instance(tags["instance"]);
@@ -91,8 +105,14 @@ result<tagged_backups> read_snapshots(std::string_view json) {
                      std::strtoull(tags["least"].c_str(), nullptr, 10)}});
   }
   tagged_backups all;
-  for (auto& [time, backup] : by_time)
-    all.push_back(std::move(backup));
+  unsealed.clear();
+  for (auto& [time, backup] : by_time) {
+    auto seal = seals.find(backup.summary.id().substr(0, short_id_bytes));
+    if (seal != seals.end())
+      backup.seal = seal->second;
+    auto lacks_seal = seal != seals.end() && backup.seal.empty();
+    (lacks_seal ? unsealed : all).push_back(std::move(backup));
+  }
   for (auto& [time, tags] : trials)
     for (auto& one : all)
       if (one.summary.id() == tags["of"]) {
@@ -107,6 +127,10 @@ result<tagged_backups> read_snapshots(std::string_view json) {
 std::string trial_tags(const std::string& backup, bool has_passed) {
   return "agora=trial,of=" + backup
          + ",result=" + (has_passed ? "passed" : "failed");
+}
+
+std::string seal_tags(const std::string& backup) {
+  return "agora=seal,of=" + backup.substr(0, short_id_bytes);
 }
 
 status read_dump_sizes(std::string_view json, tagged_backups& all) {

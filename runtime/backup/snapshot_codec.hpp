@@ -25,6 +25,8 @@ struct tagged_backup {
   std::vector<std::string> trials = {};
   /// Any of them has passed. A later one may have failed for another reason.
   bool is_proven = false;
+  /// The snapshot that says it is complete. An older release has made none.
+  std::string seal = {};
 };
 
 /// Oldest first.
@@ -33,11 +35,15 @@ using tagged_backups = std::vector<tagged_backup>;
 /// The backup that `work` makes, without id, time and size.
 tagged_backup backup_of(const v1::VolumeWork& work);
 
-/// For `restic backup --tag`.
+/// For `restic backup --tag`. Such a snapshot is a backup only once it is
+/// sealed: restic also saves one that lacks files, and its runner may be killed
+/// then.
 std::string tags_of(const tagged_backup& backup);
 
 /// Reads the output of `restic snapshots --json`, without foreign snapshots.
-result<tagged_backups> read_snapshots(std::string_view json);
+/// @param unsealed Gets those that are no backups, or not yet.
+result<tagged_backups> read_snapshots(std::string_view json,
+                                      tagged_backups& unsealed);
 
 /// Equal for the backups that one `keep` counts.
 std::string lineage_key(const tagged_backup& backup);
@@ -45,6 +51,9 @@ std::string lineage_key(const tagged_backup& backup);
 /// The tags of the snapshot that records a trial. A tag on the backup itself
 /// would change its id, and need the repository to itself.
 std::string trial_tags(const std::string& backup, bool has_passed);
+
+/// The same for a seal. `backup` may be the start of an id.
+std::string seal_tags(const std::string& backup);
 
 /// Sets the sizes of dumps from the output of `restic find --json`. Before
 /// 0.17, a snapshot does not have its size.

@@ -71,7 +71,7 @@ struct backup_writer : volume_job {
     all.push_back(own);
     auto err = program.measure_dumps(all);
     if (!err)
-      err = remove_expired(expired_backups(all));
+      err = remove_expired(with_leftovers(own, expired_backups(all)));
     return err ? err : check_size(all.back());
   }
 
@@ -100,7 +100,7 @@ struct backup_writer : volume_job {
     const restic_call prune{{"prune", "--max-repack-size=0"}};
     if (program.measure_dumps(all) || program.run(prune))
       return false;
-    auto ids = expired_backups(all);
+    auto ids = with_leftovers(own, expired_backups(all));
     return !ids.empty() && !forget(std::move(ids)) && !program.run(prune);
   }
 
@@ -111,9 +111,7 @@ struct backup_writer : volume_job {
   }
 
   status store(tagged_backup& own, const std::string& parent) {
-    restic_call call{{"backup", "--host=agora"},
-                     work.form() == VolumeWork::STOPPED ? short_lock_wait
-                                                        : long_lock_wait};
+    restic_call call{{"backup", "--host=agora"}, lock_wait()};
     auto& words = call.arguments;
     if (work.form() == VolumeWork::COMMAND) {
       dump_stream dump{files};
@@ -129,14 +127,14 @@ struct backup_writer : volume_job {
       return judge(own, dump.store(program, call));
     }
     const auto& form = own.summary.form();
-    if (auto err = form == runner::paused_form ? dump_stream{files}.await_copy() : status{})
+    if (auto err = form == runner::paused_form ? dump_stream{files}.await_copy()
+                                               : status{})
       return err;
     uint64_t bytes = 0;
     call.input = scratch / "files";
     std::ofstream names{call.input};
     for (const auto& name : own.summary.volumes()) {
-      if (auto err
-          = survey_volume(name, form == runner::snapshot_form, bytes))
+      if (auto err = survey_volume(name, form == runner::snapshot_form, bytes))
         return err;
       // Restic would store the link itself.
       if (fs::is_symlink(name))
@@ -160,29 +158,76 @@ struct backup_writer : volume_job {
     auto words = split_words(program.output, " \n");
     auto is_saved = words.size() >= 2 && words.back() == "saved";
     own.summary.set_id(is_saved ? words[words.size() - 2] : "unknown");
-    if (!err)
-      return {};
     if (!is_saved) {
-      is_refused = program.said("Save(<") || program.said("no space left");
+      is_refused = has_failed_to_save();
       static_cast<void>(
         program.run({.arguments = {"unlock"}, .timeout = short_lock_wait}));
-      return err;
+      return err ? err : fail(errc::io_failed, "restic has saved no snapshot");
     }
-    // An app that runs deletes files all the time.
-    if (own.summary.form() == "live"
-        && std::ranges::all_of(
-          split_words(program.log, "\n"), [](const auto& line) {
-            return line.ends_with("no such file or directory")
-                   || line.ends_with("does not exist, skipping")
-                   || line.starts_with("Warning: at least one source file");
-          }))
-      return {};
     const auto& id = own.summary.id();
-    auto stays = program.run({{"forget", id}, long_lock_wait});
-    return fail(errc::io_failed,
-                "the backup is incomplete"
-                  + (stays ? "; run `restic forget " + id + "`: " : ": ")
-                  + text_of(err));
+    auto flaw
+      = err && !has_only_missed_deleted_files(own) ? err : check_stored(id);
+    if (!flaw)
+      return seal(id);
+    // If this fails, a later run removes the snapshot.
+    static_cast<void>(forget({id}));
+    return fail(errc::io_failed, "the backup is incomplete: " + text_of(flaw));
+  }
+
+  bool has_failed_to_save() const {
+    return program.said("Save(<") || program.said("no space left");
+  }
+
+  /// An app that runs deletes files all the time.
+  bool has_only_missed_deleted_files(const tagged_backup& own) const {
+    return own.summary.form() == "live"
+           && std::ranges::all_of(
+             split_words(program.log, "\n"), [](const auto& line) {
+               return line.ends_with("no such file or directory")
+                      || line.ends_with("does not exist, skipping")
+                      || line.starts_with("Warning: at least one source file");
+             });
+  }
+
+  /// Restic counts on data that it has stored or found earlier. If its lock has
+  /// gone stale meanwhile, another run may have pruned that data.
+  status check_stored(const std::string& id) {
+    // This waits for a pruning that has not seen the snapshot yet.
+    if (auto err = program.run({{"snapshots", "--quiet", id}, lock_wait()}))
+      return err;
+    if (!program.run({{"check", "--no-lock", "--with-cache"}}))
+      return {};
+    // What is missing may be another snapshot's, or was just being repacked.
+    return program.run({.arguments = {"dump", id, "/"},
+                        .lock_wait = lock_wait(),
+                        .output = "/dev/null"});
+  }
+
+  /// The one step that makes the snapshot a backup.
+  status seal(const std::string& id) {
+    auto note = scratch / "seal";
+    std::ofstream{note} << "complete\n";
+    auto err = program.run({{"backup", "--host=agora", "--stdin",
+                             "--stdin-filename=seal", "--tag=" + seal_tags(id)},
+                            lock_wait(),
+                            note});
+    is_refused = err && has_failed_to_save();
+    return err;
+  }
+
+  std::chrono::seconds lock_wait() const {
+    return work.form() == VolumeWork::STOPPED ? short_lock_wait
+                                              : long_lock_wait;
+  }
+
+  /// Adds what earlier runs have left unsealed. Those of one lineage run one at
+  /// a time, so none of them is still at work.
+  std::vector<std::string> with_leftovers(const tagged_backup& own,
+                                          std::vector<std::string> ids) const {
+    for (const auto& snapshot : program.unsealed)
+      if (lineage_key(snapshot) == lineage_key(own))
+        ids.push_back(snapshot.summary.id());
+    return ids;
   }
 
   /// This needs the repository to itself. So the last of several backups does

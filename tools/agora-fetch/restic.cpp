@@ -205,7 +205,7 @@ result<tagged_backups> restic::list() {
                       .timeout = listing_timeout}))
     return err;
   auto text = read_text_file(file, listing_bytes);
-  return text ? read_snapshots(*text) : text.error();
+  return text ? read_snapshots(*text, unsealed) : text.error();
 }
 
 status restic::measure_dumps(tagged_backups& all) {

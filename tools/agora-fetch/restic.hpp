@@ -51,6 +51,8 @@ public:
   /// The standard output and error of the last call.
   std::string output;
   std::string log;
+  /// The snapshots that `open` has left out; see tags_of.
+  tagged_backups unsealed;
 
 private:
   status run_once(const restic_call& call);
