@@ -23,6 +23,10 @@ inline constexpr const char* verify = "/_verify";
 /// than the last. A retry would only store it again.
 inline constexpr int suspect_status = 3;
 
+/// A restore that is undone if it fails has the parameter RETURNS: this value,
+/// or with `--to` the agent that has the old data.
+inline constexpr const char* returns_in_place = "yes";
+
 /// Begins the identity of data that was there before it got one. Such data
 /// continues the backups that name no identity.
 inline constexpr const char* adopted_prefix = "old-";

@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/planning/volumes/target_planner.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 
 #include <algorithm>
 
@@ -105,7 +106,10 @@ status check_loadable(const std::string& app, const json_value& data) {
 json_object restore_plan::parameters_for(const cluster::Transfer& begun) const {
   auto all = parameters;
   if (begun.has_proof())
-    all.emplace_back("RETURNS", "yes");
+    all.emplace_back("RETURNS",
+                     begun.source() == begun.target() || begun.source().empty()
+                       ? backup_jobs::returns_in_place
+                       : begun.source());
   all.insert(all.end(), {{"TRANSFER", begun.id()}, {"AGENT", begun.target()}});
   return all;
 }

@@ -23,9 +23,12 @@ bool is_half_loaded(const job_context& context, const job_entry& backup) {
   if (last == nullptr || last->state == Run::SUCCEEDED)
     return false;
   auto failed = last->record();
-  // The masters have put the old data back.
-  if (failed.parameters().contains("RETURNS")
-      && !failed.parameters().at("RETURNS").empty())
+  // The masters have put the old data back. If that was on another agent, it
+  // may be gone: then the app has stayed where it is, on the partial data.
+  if (auto returns = failed.parameters().find("RETURNS");
+      returns != failed.parameters().end() && !returns->second.empty()
+      && (returns->second == backup_jobs::returns_in_place
+          || returns->second == backup.backup->agent()))
     return false;
   auto failed_at = failed.ended_at();
   auto is_requested = [&](uint64_t number) {

@@ -141,6 +141,23 @@ TEST_F(BackupJobsTest, ARequestAcceptsTheDataOfAFailedLoad) {
   EXPECT_EQ(companion.history("/db/_backup"), "SUCCEEDED SUCCEEDED");
 }
 
+TEST_F(BackupJobsTest, WaitsUntilAFailedLoadHasReturnedToItsOldAgent) {
+  install();
+  move_app("b");
+  jobs::run_request restore{"/db/_restore"};
+  restore.parameters["RETURNS"] = "c";
+  ASSERT_TRUE(companion.machine->commands().start(restore));
+  companion.settle();
+  play_task(true);
+  play_task(false);
+  companion.wait(60'000);
+  EXPECT_THAT(launch(), IsEmpty());
+  move_app("c");
+  is_whole = true;
+  play_task(true);
+  EXPECT_EQ(played[VolumeWork::BACKUP], 1);
+}
+
 TEST_F(BackupJobsTest, ARequestedBackupFailsAtOnce) {
   install();
   companion.start("/db/_backup");
