@@ -100,16 +100,18 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
   }
   if (earlier != nullptr && !wish.until && !is_awaited)
     return fail(errc::conflict,
-                "choose with --backup or --at: " + name_of(*earlier)
+                "choose with --backup: " + name_of(*earlier)
                   + " is the last before the app got other data, and "
                   + name_of(*chosen) + " is the newest");
   // A rehearsal's backups outlast the app's own, which `keep` removes.
-  if (warning != nullptr && first_own != nullptr && wish.backup.empty()
+  if (first_own != nullptr && wish.backup.empty()
       && kinship_of(*chosen, wish) == 0)
-    *warning = name_of(*chosen)
-               + " is of earlier data, a copy or another cluster; the oldest "
-                 "of the app's own data is "
-               + name_of(*first_own);
+    return fail(
+      errc::conflict,
+      "choose with --backup: " + name_of(*chosen)
+        + " is of earlier data, a copy or another cluster; the oldest "
+          "of the app's own data is "
+        + name_of(*first_own));
   return *chosen;
 }
 

@@ -46,7 +46,7 @@ size_t kinship_of(const volume::Backup& backup, const restore_wish& wish);
 /// Takes the newest backup that fits, and fails rather than guess. Lost data
 /// returns from its own backups, even if a copy has made newer ones.
 /// @param name_of Names a backup for people.
-/// @param warning Set in that last case, and if only other data is old enough.
+/// @param warning Set in that last case.
 result<volume::Backup>
 choose_backup(const volume::BackupList& list, const restore_wish& wish,
               const std::function<std::string(const volume::Backup&)>& name_of,

@@ -35,12 +35,14 @@ protected:
     for (const auto& one : all)
       (*list.add_backups() = one.summary).set_is_suspect(is_suspect(one));
     auto found = choose_backup(list, wish, &volume::Backup::id, &warning);
+    refusal = found ? "" : text_of(found.error());
     return found ? found->id() : "none";
   }
 
   tagged_backups all;
   std::string lineage = "a";
   std::string warning;
+  std::string refusal;
   int64_t count = 1000;
 };
 
@@ -89,15 +91,17 @@ TEST_F(BackupPolicyTest, TheLastReservationWithABackupCounts) {
             ids["b"]);
 }
 
-TEST_F(BackupPolicyTest, WarnsIfOnlyOtherDataIsOldEnough) {
+TEST_F(BackupPolicyTest, RefusesIfOnlyOtherDataIsOldEnough) {
   auto other = store("copy", 10);
   auto own = store("original", 10);
   restore_wish wish{.volumes = {{"data", "v", "original"}}, .until = count};
   EXPECT_EQ(chosen(wish), own);
   EXPECT_EQ(warning, "");
   wish.until = count - 1;
+  EXPECT_EQ(chosen(wish), "none");
+  EXPECT_TRUE(refusal.contains(other) && refusal.contains(own)) << refusal;
+  wish.backup = other;
   EXPECT_EQ(chosen(wish), other);
-  EXPECT_TRUE(warning.ends_with(own)) << warning;
 }
 
 TEST_F(BackupPolicyTest, VolumesAreMatchedByIdentityBeforeTheirPaths) {

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A volume that has had data is never made anew by itself."""
 import json
+import re
 import shutil
 import time
 
@@ -80,15 +81,20 @@ class LostMachineTest(DataTest):
         self.back_up("a copy")
         self.assertEqual(self.stored(), ["saved", "a copy"])
 
-    def test_a_newer_backup_under_another_id_is_named(self):
+    def test_a_newer_backup_under_another_id_is_not_passed_over(self):
         self.install_shared()
         second = int(time.time())
         self.install(app="/other", **SHARED)
         # Backups are listed with whole seconds.
         eventually(lambda: int(time.time()) > second)
         self.back_up("newer", app="/other")
-        self.assertIn("under another app's id",
-                      self.said("volume", "restore", "/db", "--dry-run"))
+        said = self.refused("volume", "restore", "/db")
+        older, newer = re.findall(r"(\w{8}) of \d", said)
+        self.assertIn("under another app's id", said)
+        self.agora("volume", "restore", "/db", "--backup", older, "--dry-run")
+        self.lose_machine()
+        self.assertIn(newer, self.agora("volume", "restore", "--all"))
+        self.await_rows("newer")
 
     def test_a_shared_volume_that_is_applied_again_waits(self):
         self.install_shared()

@@ -92,6 +92,11 @@ class Years:
             choice = "--backup", named[1] or named[2]
         if self.attempt(*words, *choice):
             return True
+        if named := re.search(r"(\w{8}) of [^,]* is of earlier data",
+                              self.terminal.said):
+            choice = "--backup", named[1]
+            if self.attempt(*words, *choice):
+                return True
         if path := re.search(r"only (\w+); give the app's volumes those paths",
                              self.terminal.said):
             db.deploy(path=path[1])

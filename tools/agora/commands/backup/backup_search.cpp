@@ -105,15 +105,19 @@ result<volume::Backup> search_backup(job_invocation& call,
   auto own = has_other_jobs ? read("") : all;
   if (!own)
     return own.error();
-  auto chosen
-    = choose_backup(std::ranges::any_of(own->backups(), fits) ? *own : *all,
-                    *wish, name_of_backup, &warning);
-  if (chosen && warning.empty())
-    for (const auto& one : all->backups())
-      if (fits(one) && one.seconds() > chosen->seconds())
-        warning = name_of_backup(one)
-                  + " of the same data is newer, under another app's id; "
-                    "--backup takes it";
+  const auto& offered = std::ranges::any_of(own->backups(), fits) ? *own : *all;
+  auto chosen = choose_backup(offered, *wish, name_of_backup, &warning);
+  // An app that was renamed and renamed back has its last backups there.
+  for (int i = all->backups_size() - 1; i >= 0; --i)
+    if (const auto& backup = all->backups(i);
+        chosen && fits(backup) && backup.seconds() > chosen->seconds()
+        && std::ranges::count(offered.backups(), backup.id(),
+                              &volume::Backup::id)
+             == 0)
+      return fail(errc::already_exists,
+                  "choose with --backup: " + name_of_backup(*chosen)
+                    + " is the app's last, and " + name_of_backup(backup)
+                    + " of the same data is newer, under another app's id");
   if (!chosen && code_of(chosen.error()) == errc::not_found)
     return fail(errc::not_found, flags.from + " " + text_of(chosen.error()));
   return chosen;

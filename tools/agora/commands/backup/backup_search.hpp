@@ -13,6 +13,8 @@ namespace agora {
 /// Chooses as the flags say, also among the backups of the app's earlier ids.
 /// @param data The key "backup" of the restored instance's backup job.
 /// @param warning See choose_backup.
+/// @returns errc::already_exists if the same data has a newer backup under
+/// another id.
 result<volume::Backup> search_backup(job_invocation& call,
                                      cluster_client& masters,
                                      const backup_flags& flags,

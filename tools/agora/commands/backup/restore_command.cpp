@@ -313,7 +313,11 @@ struct site_restore {
     }
     doubt->second = flags.app.dry_run ? "" : "its backups lack that volume";
     for (const auto& job : *jobs)
-      if (auto chosen = instance_restore{call, flags, job}.run(); !chosen)
+      if (auto chosen = instance_restore{call, flags, job}.run();
+          !chosen && code_of(chosen.error()) == errc::already_exists)
+        // The app with the newer backup may yet bring the volume back.
+        doubt->second = text_of(chosen.error());
+      else if (!chosen)
         give_up(user, text_of(chosen.error()));
       else if (chosen->has_id())
         restored.emplace_back(
