@@ -12,8 +12,9 @@ namespace agora::service {
 /// One project's releases, by number.
 using release_list = std::map<uint32_t, ReleaseRecord>;
 
-/// Of a project's present definitions and the request that changes them.
-inline constexpr size_t release_bytes_limit = size_t{900} << 10;
+/// Of a project's present definitions and the request that changes them. `up`
+/// allows 600 KiB of old and new ones, and its request repeats the old jobs.
+inline constexpr size_t release_bytes_limit = size_t{1280} << 10;
 
 /// Null if it has none.
 const ReleaseRecord* latest_release(const release_list& list);

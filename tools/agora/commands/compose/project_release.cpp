@@ -64,7 +64,9 @@ status project_release::check_fits(const site_plan& plan,
       || plan.batches.size()
              - std::ranges::count_if(plan.batches, is_batch_of_jobs)
            > 1)
-    return fail(errc::too_large, "the project is too large for a release");
+    return fail(errc::too_large,
+                "the project is too large for a release, whose old and new "
+                "definitions may have 600 KiB together");
   return {};
 }
 

@@ -240,7 +240,9 @@ http_response release_site(api_call& call,
     return message_response(409, "Release " + std::to_string(last)
                                    + " has begun meanwhile");
   if (before.ByteSizeLong() + call.request.body.size() > release_bytes_limit)
-    return message_response(413, "A release holds up to 900 KiB");
+    return message_response(413,
+                            "A release's request and the project's present "
+                            "definitions may have 1,280 KiB together");
   if (list.empty() && releases.table().is_full())
     return message_response(429, "This scheduler holds 32 MiB of releases; "
                                  "`agora down --volumes` forgets a project's");
