@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs are neither lost nor doubled when processes and machines go."""
 import datetime
+import signal
 
 from cluster import eventually
 from job_fixture import JobsApi, JobsTest
@@ -11,8 +12,8 @@ BOTH_SUCCEEDED = {"/first": "SUCCEEDED", "/second": "SUCCEEDED"}
 
 
 class FailoverTest(JobsTest):
-    def deploy_chain(self):
-        self.api.deploy(self.gated("/first"),
+    def deploy_chain(self, **keys):
+        self.api.deploy(self.gated("/first", **keys),
                         self.gated("/second", after="first"))
 
     def test_a_workflow_survives_its_scheduler_and_the_leader(self):
@@ -50,7 +51,7 @@ class FailoverTest(JobsTest):
 
     def test_a_drain_moves_a_run_without_using_a_retry(self):
         self.start(agents=2)
-        self.deploy_chain()
+        self.deploy_chain(atMostOnce=False)
         run = self.api.start("/first")
         agent = self.api.await_start(run)["attempts"][0]["agentId"]
         self.cluster.agora("drain", agent, "--deadline", "1ms", "--wait")
@@ -58,6 +59,24 @@ class FailoverTest(JobsTest):
         self.assertEqual(self.api.await_workflow(run), BOTH_SUCCEEDED)
         self.assertEqual([one["agentId"] == agent for one
                           in self.api.run(run)["attempts"]], [True, False])
+
+    def test_a_run_without_retries_waits_for_an_agent_that_is_cut_off(self):
+        self.start(agents=2, master_flags=["--agent-timeout=5s"])
+        self.deploy_chain()
+        run = self.api.start("/first")
+        task = self.api.await_start(run)["attempts"][0]["taskId"]
+        sandbox, = self.cluster.directory.glob(f"agent*/sandboxes/*/*/{task}")
+        agent = self.cluster.process(sandbox.parents[3].name)
+        agent.send_signal(signal.SIGSTOP)
+        try:
+            eventually(lambda: "overdue" in self.cluster.agora("job", "list"))
+            self.assertIn("unreachable agent",
+                          self.cluster.agora("job", "runs", "/first"))
+        finally:
+            agent.send_signal(signal.SIGCONT)
+        self.open_gate()
+        self.assertEqual(self.api.await_workflow(run), BOTH_SUCCEEDED)
+        self.assertEqual(self.starts().count(run), 1)
 
 
 class RestoredJobsTest(JobsTest, RestoreTest):

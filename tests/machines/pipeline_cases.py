@@ -57,7 +57,7 @@ def backfill(cluster):
     file = cluster.directory / "etl.json"
     file.write_text(json.dumps([
         {"id": f"/etl/{name}", "cpus": 0.05, "mem": 32, "overlap": "allow",
-         **keys} for name, keys in STEPS.items()]))
+         "atMostOnce": False, **keys} for name, keys in STEPS.items()]))
     cluster.insist("job", "deploy", file, tenant=TENANT)
     with cluster.start_tool(
             "--tenant", TENANT, "job", "backfill", "/etl/extract", "--wait",

@@ -84,7 +84,8 @@ class Site:
     def definition(self, release):
         command = release.command(self.name, self.number)
         domains = {release.domains_key: [f"{self.name}.example",
-                                         *release.more_domains]}
+                                         *release.more_domains],
+                   "http": {"httpsOnly": False}}
         if self.client != "up":
             return {"id": f"/{self.name}", "image": f"{REGISTRY}/web",
                     "cmd": command, "port": release.port, "instances": 2,

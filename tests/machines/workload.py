@@ -22,7 +22,8 @@ class App:
 
     def _identity(self):
         return {"id": f"/{self.name}",
-                "labels": {"HAPROXY_0_VHOST": f"{self.name}.example"}}
+                "labels": {"HAPROXY_0_VHOST": f"{self.name}.example",
+                           "HAPROXY_0_REDIRECT_TO_HTTPS": "false"}}
 
     def definition(self, program):
         return {**self._identity(), "cmd": self._command(program, "PORT0"),

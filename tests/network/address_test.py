@@ -62,7 +62,8 @@ class AddressTest(unittest.TestCase):
             for name in ("one", "two")), peers.app(
                 "/plain", cmd="exec python3 -m http.server $PORT0",
                 network=None, port=None, portDefinitions=[{"name": "web"}],
-                domains=["plain.example"], constraints=[["disk", "IS", "one"]]),
+                domains=["plain.example"], http={"httpsOnly": False},
+                constraints=[["disk", "IS", "one"]]),
             wait=False)
         for name in ("one", "two"):
             peers.find(f"/{name}")[0].shell(f"echo row of {name} >data/rows")

@@ -74,7 +74,8 @@ class BalancerGoalsTest(PublicTest):
             DEFAULTS + '  bind ":$PORT0"\n  http-request return status 200\n')
         self.apply(peers.app(
             "/fast", self.two, cmd="/usr/sbin/haproxy -db -f /srv/fast.cfg",
-            network=None, port=None, domains=["fast.example"], cpus=4, mem=512))
+            network=None, port=None, domains=["fast.example"], cpus=4, mem=512,
+            http={"httpsOnly": False}))
         task, = self.site.get("/v2/apps/fast/tasks")["tasks"]
         (self.one.disk / "plain.cfg").write_text(
             DEFAULTS + f"  bind :81\n  option forwardfor\n"

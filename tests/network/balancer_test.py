@@ -70,7 +70,7 @@ class BalancerTest(PublicTest):
             "httpsOnly": True, "redirectFrom": ["www.web.example"],
             "timeout": "10m", "compress": True, "paths": {"/admin": {
                 "allow": ["203.0.113.0/28"], "users": {"secret": "admins"}}}})
-        self.apply({**app, "http": {}})
+        self.apply({**app, "http": {"httpsOnly": False}})
         tasks = self.site.get("/v2/apps/web/tasks")["tasks"]
         for command in "apply", "app deploy":
             self.assertIn("no secret 'admins'", self.refusal(app, command))
@@ -125,6 +125,30 @@ class BalancerTest(PublicTest):
         self.assertEqual(self.curl(site).status, 200)
         self.site.insist("app", "destroy", "/web", "--force", "--wait")
         peers.wait("the port closes", lambda: not is_open(SERVER, 2222))
+
+    def test_by_default_no_page_and_no_password_travels_without_tls(self):
+        self.set_users("readers", "ann")
+        guarded = {"paths": {"/in": {"users": {"secret": "readers"}}}}
+        self.apply({**web("/safe", publish=["8085:8080"]), "http": guarded},
+                   {**web("/legacy", labels={"HAPROXY_GROUP": "external"}),
+                    "http": guarded})
+        ann = "--user", "ann:sesame"
+        for url in "safe.example/", "safe.example/in", "legacy.example/in":
+            for flags in (), ann, (*ann, "-HX-Forwarded-Proto: https"):
+                self.assertEqual(self.curl("http://" + url, *flags)[:2],
+                                 (301, "https://" + url))
+            self.await_status(200, "https://" + url, *ann)
+        for url, status in (("legacy.example/", 200), ("any:8085/", 200),
+                            ("any:8085/in", 403)):
+            for flags in (), ann:
+                self.assertEqual(self.curl("http://" + url, *flags).status,
+                                 status, url)
+        with changed(self.one, "agora certificate disable",
+                     "agora certificate configure --private '*'"):
+            self.await_status(200, "http://safe.example/")
+            self.assertEqual(self.curl("http://safe.example/in", *ann).status,
+                             301)
+        self.await_status(301, "http://safe.example/")
 
     def test_no_spelling_leads_past_the_labels_allow_list(self):
         ports = [{"containerPort": 8080, "name": name} for name in "ab"]
@@ -185,7 +209,7 @@ class BalancerTest(PublicTest):
         self.apply(part("/home", timeout="1s"),
                    part("/api", prefix="/api", stripPrefix=True,
                         paths={"/api/in": {"allow": [OFFICE]}}),
-                   part("/chat", "grpc", prefix="/Echo"))
+                   part("/chat", "grpc", prefix="/Echo", grpc=True))
         self.assertIn("goes to /api", self.refusal(
             part("/home", paths={"/api/x": {"allow": [OFFICE]}})))
         for url in "shop.example/api/in", "any:8081/in", "any:8081/api/in":
@@ -197,7 +221,6 @@ class BalancerTest(PublicTest):
             self.assertEqual((body["app"], body["path"]), (app, seen))
         self.assertEqual(self.curl("http://shop.example/never").status, 504)
         self.await_status(200, "https://shop.example")
-        self.apply(part("/chat", "grpc", prefix="/Echo", grpc=True))
         authority = pathlib.Path("ca.pem").read_bytes()
         trust = grpc.ssl_channel_credentials(authority)
         names = [("grpc.ssl_target_name_override", "shop.example"),

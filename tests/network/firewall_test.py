@@ -23,6 +23,7 @@ from host import REGISTRY
 from outside import answering, answers, used_ports
 
 BALANCER = ["80/tcp", "443/tcp"]
+PLAIN_HTTP = {"http": {"httpsOnly": False}}
 SITES = ("plain", "clustered")
 EXAMPLE = f"""
 id: /web
@@ -30,7 +31,6 @@ image: {REGISTRY}/web
 port: 8080
 domains: [web.example]
 http:
-  httpsOnly: true
   redirectFrom: [www.web.example]
   timeout: 10m
   compress: true
@@ -68,8 +68,9 @@ class FirewallTest(unittest.TestCase):
         exposed.publish_images(site)
         site.insist("app", "list")
         peers.apply(
-            site, plain_app("plain", **spread(3)),
-            plain_app("clustered", network="cluster", **spread(3)),
+            site, plain_app("plain", **spread(3), **PLAIN_HTTP),
+            plain_app("clustered", network="cluster", **spread(3),
+                      **PLAIN_HTTP),
             peers.app("/mesh", **spread(3)), echo("echo", **spread(3)),
             exposed.bridged_echo("bridged", **spread(3)), wait=False)
         cls.mesh = peers.find("/mesh", 3)

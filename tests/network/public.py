@@ -19,7 +19,9 @@ Answer = collections.namedtuple("Answer", "status location encoding body")
 
 
 def web(name, *words, **keys):
+    """It answers plain HTTP too, unless `keys` object."""
     host = name.rpartition("/")[2] + ".example"
+    keys["http"] = {"httpsOnly": False, **keys.get("http", {})}
     return peers.app(name, **{
         "cmd": " ".join(["exec python3 /srv/web_server.py", name, *words]),
         "domains": [host], **keys})

@@ -208,7 +208,8 @@ class TrafficTest(fixture.TwoMachinesTest):
 
     def test_balancer_and_health_checks_pass_an_empty_allow(self):
         for task in self.deploy(app("/front", allow=[], healthChecks=HEALTH,
-                                    domains=["front.example"], **ON_BOTH)):
+                                    domains=["front.example"], **ON_BOTH,
+                                    http={"httpsOnly": False})):
             wait(f"the balancer reaches {task.host}", lambda: isinstance(
                 answer := fetch(self.one.address, "front"), Instance)
                 and answer.host == task.address)

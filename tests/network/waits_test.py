@@ -58,7 +58,8 @@ class WaitsTest(unittest.TestCase):
             "id": "/web", "image": f"{REGISTRY}/web", "port": 8080,
             "instances": 3, "cpus": 0.1, "mem": 64, "health": "/",
             "cmd": "trap 'exit 0' TERM; /bin/httpd -f -p 8080 -h / & wait",
-            "domains": ["web.example"], "env": {"V": str(version)}}))
+            "domains": ["web.example"], "http": {"httpsOnly": False},
+            "env": {"V": str(version)}}))
         return self.seconds_of("app", "deploy", file)
 
     @contextlib.contextmanager

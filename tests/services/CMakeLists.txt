@@ -8,6 +8,7 @@ foreach(suite advice agent_loss deletion restore definitions disks dns dns_hosts
               stored_rules stored_http stored_size traffic verdicts volumes)
   agora_suite(services.${suite} TIMEOUT 900)
 endforeach()
+agora_suite(services.state_limits IMPORTS containers)
 agora_suite(services.rebalance IMPORTS containers security)
 # `tools/setup python` makes this environment.
 agora_suite(services.answers IMPORTS support ../tools/python

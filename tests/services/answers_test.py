@@ -76,6 +76,17 @@ class AnswersTest(ServicesTest):
             self.release(app("web", f"{SERVER} {by[0]}"), by=by)
             self.assertEqual(self.answer(), by[0])
 
+    def test_a_release_that_answers_500_replaces_nothing(self):
+        broken = app("web", f"{SERVER} bad broken")
+        self.assertIn("answers GET / with 500", self.release(
+            broken, "--wait-timeout=8s", status=1))
+        self.await_stuck()
+        self.assertEqual({self.answer() for _ in range(10)}, {"old"})
+        # Its own check decides, and the next version fails no worse.
+        self.release({**broken, "health": "/health"})
+        self.release({**broken, "env": {"V": "2"}})
+        self.assertEqual(self.answer(path="/health"), "bad")
+
     def test_a_release_that_fails_its_check_is_corrected_without_force(self):
         fault = self.cluster.directory / "fault"
         fault.touch()

@@ -5,6 +5,7 @@
 Answers NAME on $PORT0. With the fault error, close, cut, hang or poll, 3 of 10
 requests get a 500, a closed connection, a part of the body, nothing, or their
 answer after 12 s. With missing all get a 404, and with slow all take 0.2 s.
+With broken all get a 500; only that fault also hits a balancer's probe.
 /health always passes, /slow takes 50 ms, and /socket is a WebSocket.
 /outage/FILE gets a 500 while that file exists.
 """
@@ -31,12 +32,16 @@ class Handler(socketserver.StreamRequestHandler):
         if "Expect" in headers:
             self.wfile.write(b"HTTP/1.1 100 -\r\n\r\n")
         self.rfile.read(int(headers.get("Content-Length", 0)))
+        return headers
 
     def handle(self):
         with contextlib.suppress(OSError):
             for first in self.rfile:
-                self.read_request()
-                fault = [] if b"/health" in first else next(FAULTS)
+                headers = self.read_request()
+                is_probe = headers["User-Agent"] == "agora-readiness"
+                fault = ([] if b"/health" in first
+                         else ["error"] if "broken" in sys.argv[2:]
+                         else [] if is_probe else next(FAULTS))
                 path = first.split()[1]
                 if path == b"/socket":
                     self.wfile.write(UPGRADED)
@@ -63,6 +68,8 @@ class Handler(socketserver.StreamRequestHandler):
                 self.wfile.write(
                     b"HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n%s"
                     % (status, len(NAME), NAME))
+                if is_probe:
+                    return
 
 
 socketserver.TCPServer.allow_reuse_address = True

@@ -62,7 +62,8 @@ class SnakemakeFaultsTest(FaultsTest):
         (local / "gate").touch()
         code, output = outcome(local, PRIMES, executor="local")
         self.assertEqual(code, 0, output)
-        with snakemake(remote, PRIMES) as process:
+        with snakemake(remote, PRIMES, "--agora-definition",
+                       "atMostOnce: false") as process:
             starts = remote / "starts"
             eventually(lambda: len(starts.read_text()) == 6, 200)
             self.kill_agent()
