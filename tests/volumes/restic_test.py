@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The runner around restic, on the stored repository."""
 import json
+import os
 import shutil
+import subprocess
 
+from cluster import eventually
 from restic_fixture import RunnerTest, restic, unpack_repository
 
 SHOP = {"tenant": "alpha", "app": "/shop/db"}
@@ -60,6 +63,55 @@ class ResticTest(RunnerTest):
                          ({"data": "1234"}, True))
         self.assertEqual((good.get("is_suspect"), empty["is_suspect"]),
                          (None, True))
+
+    def snapshots(self, tag="app=/app"):
+        return [one["id"] for one in json.loads(
+            restic(self.path, "snapshots", "--json", f"--tag={tag}"))]
+
+    def begin_dump(self, data, **options):
+        """Returns once restic has its lock and index, and reads the data."""
+        dump = self.spawn("BACKUP", form="COMMAND", **options)
+        (dump.files / "data").write_bytes(data)
+        return dump
+
+    def test_a_killed_run_leaves_no_incomplete_backup(self):
+        self.work("BACKUP")
+        good = self.backups()
+        # Its lock keeps the next run from removing its snapshot.
+        rival = self.begin_dump(bytes(1 << 20), app="/rival")
+        # Reading it gives EIO, as a bad disk does.
+        bad = self.volume / "bad"
+        bad.touch()
+        subprocess.run(["mount", "--bind", f"/proc/{os.getpid()}/mem", bad],
+                       check=True)
+        runner = self.spawn("BACKUP", keep=1)
+        eventually(lambda: len(self.snapshots()) == 2)
+        runner.kill()
+        subprocess.run(["umount", "-l", bad], check=True)
+        self.assertEqual(self.backups(), good)
+        (rival.files / "end").symlink_to("ok")
+        self.finish(rival)
+        restic(self.path, "unlock", "--remove-all")
+        self.work("BACKUP", keep=1)
+        self.assertEqual(self.snapshots(), [self.backups()[0]["id"]])
+        self.assertEqual(len(self.snapshots("agora=seal")), 2)
+
+    def test_a_snapshot_whose_data_was_pruned_is_no_backup(self):
+        data = os.urandom(1 << 20)
+        (self.volume / "file").write_bytes(data)
+        self.work("BACKUP", app="/other")
+        dump = self.begin_dump(data)
+        # Others remove a lock that has not been renewed for 30 minutes. This
+        # one returns, or restic would try for a minute to remove it too.
+        lock, = (self.path / "locks").iterdir()
+        hidden = lock.rename(self.files / "lock")
+        restic(self.path, "forget", "--no-lock=false", "--prune",
+               *self.snapshots("app=/other"))
+        hidden.rename(lock)
+        (dump.files / "end").symlink_to("ok")
+        log = dump.communicate(timeout=400)[1]
+        self.assertEqual(self.backups(), [], log)
+        self.assertEqual(dump.returncode, 1)
 
     def test_a_missing_directory_takes_no_backup(self):
         missing = self.files / "none"

@@ -4,7 +4,7 @@
 
     tools/test-long volumes bench_backups
 
-MIB in the environment sets the size. It needs twice as much disk.
+MIB in the environment sets the size. It needs three times as much disk.
 """
 import os
 import statistics
@@ -60,6 +60,9 @@ class BackupBenchTest(VolumeTest):
 
     def test_files(self):
         self.compare("restic backup -q .")
+
+    def test_live_files(self):
+        self.compare("restic backup -q .", files="live")
 
     def test_dump(self):
         self.compare("cat * | restic backup -q --stdin", command="cat data/*")
