@@ -8,7 +8,6 @@ agora_library(tools/agorad_supervisor
           local_overrides.cpp local_ports.cpp supervisor.cpp work_directory.cpp
           services/acme_steps.cpp services/cluster_hosts.cpp
           setup/address_change.cpp security/master_checker.cpp
-          security/local_users.cpp
           setup/machine_plan.cpp setup/settings_file.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_json
           agora::runtime_messaging agora::runtime_node agora::runtime_process

@@ -4,8 +4,8 @@
 
 #include "runtime/messaging/public_host.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/node/local_users.hpp"
 #include "tools/agorad/child.hpp"
-#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 namespace agora {

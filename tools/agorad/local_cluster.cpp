@@ -4,6 +4,7 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/node/local_users.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/process/user_lookup.hpp"
 #include "runtime/security/login_path.hpp"
@@ -13,7 +14,6 @@
 #include "tools/agorad/agent/resources_flag.hpp"
 #include "actors/security/http_certificate_flags.hpp"
 #include "tools/agorad/security/key_files.hpp"
-#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/work_directory.hpp"
 
 #include <algorithm>

@@ -9,6 +9,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/messaging/public_host.hpp"
 #include "runtime/messaging/seen_masters.hpp"
+#include "runtime/node/local_users.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/resources/role_name.hpp"
 
@@ -25,6 +26,7 @@ struct program_settings {
   std::optional<listen_address> listen;
   std::optional<node_address> advertise;
   bool insecure_listen = false;
+  std::vector<std::string> allowed_users;
   uint32_t state_keys = state_limits{}.keys;
   byte_size state_bytes{state_limits{}.bytes};
 };
@@ -43,6 +45,7 @@ void add_program_options(command& cmd, program_settings& settings) {
              "address under which others reach the API, if it differs");
   cmd.flag("--insecure-listen", settings.insecure_listen,
            "allow an address that other machines reach, without security");
+  add_allow_user_option(cmd, settings.allowed_users);
   cmd.option("--state-keys", settings.state_keys,
              "keys and tasks to store at most; no more than the masters allow");
   cmd.option("--state-limit", settings.state_bytes, "the same for their size");
@@ -87,6 +90,8 @@ result<running_node> start_program(const framework& what,
   auto listen = settings.listen.value_or(listen_address{{"127.0.0.1", 8090}});
   if (!bad && !uses_tls())
     bad = check_listen_host(listen.host, settings.insecure_listen);
+  if (!bad && !settings.insecure_listen)
+    bad = serve_only_users(settings.allowed_users);
   if (bad)
     return bad;
   auto listener = tcp_listen(listen.host, listen.port);

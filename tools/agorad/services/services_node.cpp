@@ -9,12 +9,13 @@
 #include "actors/frameworks/service/service_host.hpp"
 #include "actors/scheduler/framework_program.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/messaging/seen_masters.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/node/local_users.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/validation/network_options.hpp"
 #include "tools/agorad/child.hpp"
-#include "tools/agorad/security/local_users.hpp"
 #include "tools/agorad/security/secure_start.hpp"
 #include "tools/agorad/services/acme_orders.hpp"
 #include "tools/agorad/services/host_directory.hpp"
@@ -94,10 +95,9 @@ result<service::service_scope> scope_of(const services_node_settings& settings,
        std::to_string(settings.drain_timeout.count()) + "ms"};
   if (settings.common.insecure_listen)
     scope.tenant_command.emplace_back("--insecure-listen");
-  // Such tenants listen on this machine's loopback, so they have this release.
-  else if (!uses_tls())
-    for (const auto& user : with_sudo_user(settings.common.allowed_users))
-      scope.tenant_command.push_back("--allow-user=" + user);
+  if (!uses_tls())
+    scope.allowed_users
+      = join_words(with_sudo_user(settings.common.allowed_users));
   return scope;
 }
 

@@ -40,6 +40,8 @@ task_variables scheduler_variables(const service_context& context,
   if (const auto& network = context.table.scope.default_network;
       app.has_tenant() && !network.empty())
     made["AGORA_DEFAULT_NETWORK"] = network;
+  if (const auto& users = context.table.scope.allowed_users; !users.empty())
+    made["AGORA_ALLOW_USER"] = users;
   return made;
 }
 

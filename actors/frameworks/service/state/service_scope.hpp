@@ -31,6 +31,8 @@ struct service_scope {
   std::string default_network = {};
   /// By role, as the master has last reported them; see v1::NetworkGrants.
   std::map<std::string, std::vector<std::string>> allowed_networks = {};
+  /// The words of --allow-user, for the schedulers that it runs.
+  std::string allowed_users = {};
 
   bool runs_frameworks() const {
     return is_root || !path.empty();

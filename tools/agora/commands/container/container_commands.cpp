@@ -3,6 +3,7 @@
 #include "tools/agora/commands/container/container_commands.hpp"
 
 #include "actors/frameworks/batch/exit_code.hpp"
+#include "runtime/node/local_users.hpp"
 #include "tools/agora/client/container_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
@@ -293,9 +294,12 @@ void add_container_commands(command& line, const tool_settings& settings,
   forward.repeated("PORT", with.words, "...",
                    "PORT, LOCAL:PORT, or :PORT for a free local one; default: "
                    "the app's only port");
-  forward.on_run([&] {
+  auto users = std::make_shared<std::vector<std::string>>();
+  add_allow_user_option(forward, *users);
+  forward.on_run([&, users] {
+    auto bad = serve_only_users(*users);
     return static_cast<int>(
-      report(forward_ports(settings, with.task, with.words)));
+      report(bad ? bad : forward_ports(settings, with.task, with.words)));
   });
 
   auto& top

@@ -3,6 +3,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/messaging/forwarded_socket.hpp"
+#include "runtime/security/plain_clients.hpp"
 #include "tools/agora/client/container_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"
@@ -164,6 +165,9 @@ status forward_ports(const tool_settings& settings, const std::string& name,
       owned_socket one{::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK)};
       if (one.get() >= 0 && open.size() >= forwarded_socket::connections_limit)
         report(fail(errc::limit_reached, "too many connections are open"));
+      else if (one.get() >= 0 && check_plain_client(one.get()))
+        report(fail(errc::permission_denied,
+                    "another user's connection is refused; see --allow-user"));
       else if (one.get() >= 0)
         open.push_back(std::async(std::launch::async, &port_forwarder::serve,
                                   &shared, one.take(), port));

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/agorad/security/local_users.hpp"
+#include "runtime/node/local_users.hpp"
 
 #include "runtime/base/digits.hpp"
 #include "runtime/node/command_line.hpp"
@@ -73,8 +73,8 @@ status check_local_client(const std::set<uid_t>& users, int socket) {
 
 void add_allow_user_option(command& cmd, std::vector<std::string>& users) {
   cmd.list("--allow-user", users, "USER",
-           "without security: a user of this machine who may do everything, "
-           "besides root and you; '*' for all");
+           "a user of this machine who may connect without a token, besides "
+           "root and you; '*' for all");
 }
 
 std::vector<std::string> with_sudo_user(std::vector<std::string> users) {
