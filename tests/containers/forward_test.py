@@ -132,6 +132,17 @@ class ForwardTest(Client, ContainerTest):
         tool.kill()
         self.await_connections(0)
 
+    def test_another_user_needs_to_be_allowed(self):
+        def greeting_of_nobody(*flags):
+            _, port = self.forward("/db", ":5432", *flags)
+            return subprocess.run(
+                ["bash", "-c", f"head -c1 </dev/tcp/127.0.0.1/{port}"],
+                user="nobody", capture_output=True, timeout=60).stdout
+
+        self.assertFalse(greeting_of_nobody())
+        self.assertIn("--allow-user", self.errors.read_text())
+        self.assertTrue(greeting_of_nobody("--allow-user=nobody"))
+
     def test_connections_are_limited(self):
         # The next test must not meet an agent that is still closing them.
         self.addCleanup(self.await_connections, 0)

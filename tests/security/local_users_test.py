@@ -35,7 +35,7 @@ class LocalUsersTest(unittest.TestCase):
         with mock.patch.dict(os.environ, sudo):
             cls.cluster = cls.enterClassContext(
                 Cluster(secure=False, master_flags=flags, agent_flags=flags))
-            cls.services = cls.cluster.start_services(*flags)
+            cls.services = cls.cluster.start_services("--root", *flags)
         # Others may not be able to enter the build directory.
         cls.cluster.directory.chmod(0o755)
         cls.tool = [shutil.copy(BIN / "agora", cls.cluster.directory),
@@ -59,6 +59,14 @@ class LocalUsersTest(unittest.TestCase):
         printed = run_as("daemon", *self.tool, "run", "--user=nobody", "--",
                          "sh", "-c", script)
         self.assertRegex(printed, "(?s)pongnobody.*attached")
+
+    def test_a_tenant_serves_the_same_users(self):
+        self.cluster.agora("tenant", "create", "team")
+        for user, expected in ("daemon", "pong"), ("nobody", REFUSAL):
+            eventually(lambda: expected in run_as(user, "curl", "-s", *(
+                framework.get("webui_url", "") + "/ping"
+                for framework in self.cluster.get("/frameworks")["frameworks"]
+                if framework["name"] == "team")))
 
     def test_a_closed_connection_does_not_pass_for_roots(self):
         app = json.dumps({"id": "/sent", "cmd": "true", "instances": 0})
