@@ -99,8 +99,9 @@ class SpaceTest(VolumeTest):
         eventually(lambda: self.volumes("agent1", ".retained"))
         self.deploy("/quiet", **QUICK)
         task = self.await_task("/quiet")["id"]
-        writer = self.spawn("run", "--", "sh", "-c",
-                            "head -c 70M /dev/zero >>app.log; sleep 60")
+        # The files of a tmpfs count as the writer's memory.
+        writer = self.spawn("run", "--mem", "256", "--", "sh", "-c",
+                            "head -c 70M /dev/zero >>app.log; sleep 30")
         self.assertIn("requests no disk", writer.communicate(timeout=120)[0])
         eventually(lambda: shutil.disk_usage(disk).used < 50 * MIB)
         self.agora("app", "restore", "/old", "--wait")
