@@ -150,8 +150,7 @@ void autoscale_handler::scale(service_entry& service, measured_service& state) {
   }
   auto is_full = is_deploying && context_.now < state.full_until;
   auto most
-    = count
-      + (is_full ? 0 : excess(all_instances_limit, table.total().instances));
+    = count + (is_full ? 0 : instances_that_fit(table, app.autoscale().max()));
   if (state.plan.count > most)
     state.hold = is_full ? "more instances found no room during this deployment"
                          : "the scheduler has as many instances as it can";

@@ -23,6 +23,10 @@ constexpr size_t objects_limit = 50'000;
 constexpr size_t all_bytes_limit = size_t{256} << 20;
 constexpr size_t all_group_bytes_limit = size_t{32} << 20;
 
+/// See records_per_instance().
+constexpr size_t most_records_per_instance = 3;
+constexpr size_t instance_record_bytes = 512;
+
 /// An upper bound of what a change writes, and the totals after it.
 class change_estimate {
 public:
@@ -139,11 +143,10 @@ size_t unwritten_records(const service_change& change,
 status check_state_room(const service_change& change,
                         const service_table& table,
                         const change_estimate& estimate) {
-  constexpr size_t record_bytes = 512;
-  constexpr size_t most_records_per_instance = 3;
   auto check_with = [&](size_t records) {
     return table.budget().check_new_work(
-      {estimate.writes + records, estimate.bytes + records * record_bytes});
+      {estimate.writes + records,
+       estimate.bytes + records * instance_record_bytes});
   };
   // Only a scheduler that is near its limit pays for a walk of all services.
   if (!check_with(most_records_per_instance * estimate.instances))
@@ -152,6 +155,17 @@ status check_state_room(const service_change& change,
 }
 
 } // namespace
+
+size_t instances_that_fit(const service_table& table, size_t wanted) {
+  auto used = std::min(table.total().instances, all_instances_limit);
+  auto count = std::min(wanted, all_instances_limit - used);
+  for (; count > 0; count /= 2)
+    if (auto records = count * most_records_per_instance;
+        !table.budget().check_new_work(
+          {records, records * instance_record_bytes}))
+      break;
+  return count;
+}
 
 void check_change_limits(const service_change& change,
                          const service_table& table, findings& found) {

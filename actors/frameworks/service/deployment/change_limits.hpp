@@ -9,6 +9,9 @@ namespace agora::service {
 /// Of all services of one scheduler.
 inline constexpr size_t all_instances_limit = 250'000;
 
+/// How many of `wanted` further instances the scheduler can take now.
+size_t instances_that_fit(const service_table& table, size_t wanted);
+
 /// Checks that a change, its rollback and the deletion of what it creates each
 /// fit one transaction, and that the result fits the framework's state. A write
 /// that the log refuses would end the scheduler.

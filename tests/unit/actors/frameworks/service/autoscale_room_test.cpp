@@ -52,6 +52,15 @@ TEST_F(AutoscaleRoomTest, TheCountStaysWithinTheRoomAndFollowsIt) {
   EXPECT_EQ(tasks.size(), 6U);
 }
 
+TEST_F(AutoscaleRoomTest, TheCountStaysWithinTheSchedulersState) {
+  machine->commits().budget().set_own_limit({stored.size() + 3, SIZE_MAX});
+  run(10);
+  agents[0].cpus = 8;
+  run(10);
+  EXPECT_EQ(count(), 4);
+  EXPECT_THAT(explanation_of("/web"), HasSubstr("as many instances as it can"));
+}
+
 TEST_F(AutoscaleRoomTest, ItsDemandComesLastAndDoesNotWait) {
   auto demand = await_demand();
   EXPECT_EQ(demand.count(), 6U);
