@@ -233,9 +233,9 @@ class Restore(DeletionTest):
 
         self.app("destroy", "/db", "--wait")
         self.await_logs([], ["start start"])
-        [kept] = self.cluster.directory.glob("agent1/volumes/*/[0-9]*")
+        [log] = self.cluster.directory.glob("agent1/volumes/*/*/log")
         eventually(
-            lambda: kept.name in self.cluster.agora("volume", "retained"))
+            lambda: log.parent.name in self.cluster.agora("volume", "retained"))
         self.cluster.agora("volume", "purge", "services", "all")
         eventually(lambda: not self.logs("*"))
         self.app("forget", "/db")

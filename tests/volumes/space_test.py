@@ -148,7 +148,8 @@ class SpaceTest(VolumeTest):
         for _ in range(2):
             self.assertIn("has written to /db/data", self.refused(
                 *release(env={"V": "2"}, minReadySeconds=20)))
-            self.agora("app", "wait", "/db")
+            eventually(
+                lambda: request(self.services, "/v2/deployments").data == b"[]")
             self.assertEqual(inside("cat /db/data/rows"), "row\n")
         self.agora(*release(env={"V": "2"}, discardVolumes=True))
         self.assertEqual(inside("ls /db/data; echo $V"), "2\n")

@@ -5,6 +5,7 @@
 #include "actors/agent/containerizer/container_files.hpp"
 #include "actors/agent/containerizer/container_phases.hpp"
 #include "actors/agent/containerizer/csi_volumes.hpp"
+#include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
@@ -79,6 +80,8 @@ status add_container(containerizer_ptr self, container_start what,
                    : status{};
   if (!refusal)
     refusal = check_closed_volumes(self, what);
+  if (!refusal)
+    refusal = check_disk_room(self, what);
   if (!refusal)
     refusal = resolve_secrets(what);
   if (!refusal && has_volume_work(what))

@@ -203,8 +203,6 @@ struct phase_performer {
           return;
         if (only_pulls(*held) && !found->needs_pull)
           return finish_pull(actor, *held);
-        if (auto full = check_disk_room(actor, held->what))
-          return cannot_start(actor, key, full);
         if (!found->unkept_paths.empty())
           return refuse_unkept(actor, key, found->unkept_paths);
         held->provisioned = std::move(*found);

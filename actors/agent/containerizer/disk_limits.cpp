@@ -298,11 +298,11 @@ void reclaim_disk(containerizer_ptr self,
 
 void find_overfull_volumes(containerizer_ptr self, const container_id& id) {
   const auto* which = find_container(self, id);
-  if (which == nullptr || meter_of(self) == nullptr || !which->what.config
-      || !self->state.options.host->isolates(*which->what.config))
+  if (which == nullptr || meter_of(self) == nullptr || !which->what.config)
     return phase_done(self, id);
-  auto volumes = std::make_shared<std::vector<scanned_directory>>(
-    self->state.disk_policy.plan_start(which->what));
+  auto volumes = std::make_shared<std::vector<scanned_directory>>();
+  if (self->state.options.host->isolates(*which->what.config))
+    *volumes = self->state.disk_policy.plan_start(which->what);
   auto existing = self->state.disk_policy.volumes_without_room(which->what);
   if (volumes->empty() && existing.empty())
     return phase_done(self, id);
