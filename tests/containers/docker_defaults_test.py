@@ -66,7 +66,7 @@ class DockerDefaultsTest(ContainerTest):
         self.marathon("DELETE", "/v2/apps/killed?force=true")
         (boxes["bad"] / "code").write_text("3")
         self.assertRegex(self.failure("bad"),
-                         r"^init step 2 \(echo .*\) exited with status 3$")
+                         r"^init step 2 \(/bin/sh\) exited with status 3$")
         self.marathon("DELETE", "/v2/apps/bad?force=true")
         for name in "plain", "image":
             (boxes[name] / "code").write_text("0")

@@ -65,6 +65,7 @@ class ViewerTest(ProjectsBase):
                        for token in (cls.operator, cls.viewers[0])}
         cls.deploy_project()
         cls.deploy_foreign_forms()
+        cls.deploy_failures()
         cls.launch_executor()
         cls.agent_id = cls.cluster.get("/slaves")["slaves"][0]["id"]
         cls.task = cls.task_of("/shop/web")["id"]
@@ -140,6 +141,27 @@ class ViewerTest(ProjectsBase):
             assert answer.status < 300, (path, answer.data)
 
     @classmethod
+    def deploy_failures(cls):
+        """The reason of a failure must not quote what has failed."""
+        closed = cls.cluster.reserve()
+        for name, keys in {
+            "fetch": {"fetch": [
+                {"uri": f"http://ann:hush-login@{closed}/a?key=hush-query"}]},
+            "init": {"init": [{"cmd": "false hush-step"}]},
+            "before": {"before": [{"cmd": "false hush-release"}]},
+            "check": {"healthChecks": [{
+                "protocol": "COMMAND", "command": {"value": "false hush-probe"},
+                "gracePeriodSeconds": 0, "delaySeconds": 0,
+                "maxConsecutiveFailures": 1}]},
+        }.items():
+            app = cls.app(f"/shop/bad-{name}", backoffSeconds=300, **keys)
+            cls.put(None, app, "app", "deploy", "-")
+        eventually(lambda: sum(
+            "bad-" in task["id"] and task["state"] in (
+                "TASK_FAILED", "TASK_KILLED")
+            for task in cls.cluster.get("/tasks")["tasks"]) >= 4)
+
+    @classmethod
     def launch_executor(cls):
         scheduler = Scheduler(cls.master, bearer(cls.operator))
         cls.addClassCleanup(scheduler.close)
@@ -166,8 +188,9 @@ class ViewerTest(ProjectsBase):
             return json.loads(request(self.root, path).data)
 
         names = {
-            "+": [f"shop/{name}"
-                  for name in "web idle huge pod report step *".split()],
+            "+": [f"shop/{name}" for name in (
+                "web idle huge pod report step bad-fetch bad-init bad-before "
+                "bad-check *").split()],
             "*": ["shop", ""],
             "?": ["shop", "shop.m", "nightly", "1",
                   *read("/v2/apps/shop/idle/versions")["versions"],

@@ -25,11 +25,11 @@ pid_t start_init_step(launch_plan& plan, std::vector<std::string>& words,
   return pid;
 }
 
+/// Viewers read a failure, and a step's arguments may have a password.
 std::string name_of_step(size_t number, const std::vector<std::string>& words) {
   constexpr size_t shown_bytes = 100;
-  const auto& text = words[words.size() > 2 && words[1] == "-c" ? 2 : 0];
   return "init step " + std::to_string(number) + " ("
-         + text.substr(0, shown_bytes) + ") ";
+         + words[0].substr(0, shown_bytes) + ") ";
 }
 
 } // namespace
