@@ -107,11 +107,13 @@ class ProjectWorkTest(ProjectsBase):
         for mode in "open", "private":
             self.put(self.shop, self.app("/shop/idle", instances=0,
                                          env={"MODE": mode}))
-        for show in ("job", "show", "/shop/report"), ("app", "versions",
-                                                      "/shop/idle"):
+        for show, shown in [
+            (("job", "show", "/shop/report"), r"MODE: .*\(hidden\)"),
+            (("app", "versions", "/shop/idle"), "only of hidden values"),
+        ]:
             self.assertIn("private", self.ci(*show))
             hidden = self.agora(*show, token=self.viewer)
-            self.assertRegex(hidden, r"MODE: .*\(hidden\)")
+            self.assertRegex(hidden, shown)
             self.assertNotIn("private", hidden)
         run = {"cmd": "true", "disk": 0, "docker": {"image": self.image},
                **TASK}

@@ -173,7 +173,8 @@ class ApiTest(SecureTest):
             self.addCleanup(self.ask, f"{self.services}/v2/{kind}/{one['id']}"
                             "?force=true", method="DELETE")
             route += "/" + one["id"]
-            read = self.get(route, self.viewer)
+            self.assertIn("mem: 48", self.get(route, self.viewer)["yaml"])
+            read = self.get(route)
             self.assertNotIn("backoff", read["yaml"])
             save = f"{route}?force=true&revision={read['revision']}"
             text = read["yaml"].replace("mem: 48", "mem: 64").encode()

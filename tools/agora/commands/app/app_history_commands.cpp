@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/utf8.hpp"
+#include "runtime/security/private_values.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
@@ -195,6 +196,8 @@ tool_exit list_versions(const tool_settings& tool, const app_settings& app) {
       = versions.emplace_back(json_object{{"version", all[i]["version"]}});
     if (i + 1 < all.size())
       one.set("changes", changes_between(all[i + 1], all[i]));
+    if (check_nothing_hidden(to_json(all[i])))
+      one.set("hasHiddenValues", true);
   }
   return tool.json() ? print_json(json_object{{"versions", versions}})
                      : print_text(history_view(versions, style_of(tool)));

@@ -53,6 +53,8 @@ std::string history_view(const json_array& versions, const view_style& style) {
     if (one["changes"].items().empty())
       rows.add({name, table_cell{one["changes"].is_null()
                                    ? "the oldest version that is kept"
+                                 : one["hasHiddenValues"].is_true()
+                                   ? "no change, or only of hidden values"
                                    : "the same definition, as after a restart",
                                  tone::dim}});
     for (const auto& change : one["changes"].items())

@@ -51,7 +51,10 @@ export function Diff({from, to}: {from: unknown, to: unknown}) {
   };
   const [shown, toggle] = useValues(lines(from, to),
     lines(maskValue(from, ""), maskValue(to, "")));
-  return !changed.length ? <Empty>The definitions are the same.</Empty>
+  const sameness = JSON.stringify(to ?? "").includes('"(hidden)"')
+    ? "The definitions differ at most in hidden values."
+    : "The definitions are the same.";
+  return !changed.length ? <Empty>{sameness}</Empty>
     : <div class="diff">{shown.map(([path, old, now]) => <>
       {old && <del>− {path}: {old}</del>}
       {now && <ins>+ {path}: {now}</ins>}
