@@ -29,8 +29,10 @@ struct exposure_judge {
   bool blocks_bridge = false;
 
   bool is_guarded(const link_address& at, transport_port port) const {
-    // The table of the cluster network guards its tunnel.
-    if (port.is_udp && port.number == state.network().port())
+    // The table of the cluster network guards vxlan, and WireGuard on the next
+    // port answers only its peers.
+    if (auto vxlan = state.network().port();
+        port.is_udp && (port.number == vxlan || port.number == vxlan + 1))
       return true;
     auto admits_all
       = std::ranges::any_of(settings.admitted, [&](const auto& range) {
