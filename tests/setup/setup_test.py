@@ -458,6 +458,8 @@ class ClusterNetwork(unittest.TestCase):
         listing = "ip -brief link; nft list tables; iptables -S"
         before = self.shell("nft add table ip agora_operator; "
                             f"iptables -A FORWARD -j ACCEPT; {listing}")
+        # The agent has a table of its own, which guards DNS.
+        before = re.sub(r"table inet agora_.*\n", "", before)
         self.shell("""ip link add agora-vx type bridge
             ip link add agora-wg0a0b0c type bridge
             nft add table ip agora_0a980000
