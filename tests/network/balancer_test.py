@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 """The keys `http` and `publish`, judged by clients outside the cluster."""
+import contextlib
 import functools
 import json
 import pathlib
@@ -12,8 +13,9 @@ import grpc
 import images
 import internet
 import peers
+from exposed import await_equal
 from fixture import changed, killed
-from host import REGISTRY
+from host import CLIENT, REGISTRY
 from public import (OFFICE, SERVER, SERVER6, STRANGER, STRANGER6, PublicTest,
                     web)
 
@@ -236,6 +238,21 @@ class BalancerTest(PublicTest):
                     self.assertEqual(next(answers), word.upper())
                 words.put(None)
                 self.assertEqual(list(answers), [])
+
+    def test_behind_nat_a_stranger_reaches_only_a_published_port(self):
+        """A cloud's NAT keeps the source, and leads to the private address."""
+        def reached(source):
+            def accepts(port):
+                with contextlib.suppress(OSError), socket.create_connection(
+                        (self.one.address, port), 1, (source, 0)):
+                    return True
+            return list(filter(accepts, ports))
+        self.addCleanup(self.destroy, "/db")
+        self.apply(web("/db", labels={"HAPROXY_0_PORT": "6379"},
+                       publish=["6380:8080"]))
+        ports = [53, 6379, 6380]
+        await_equal(self, lambda: reached(CLIENT), ports)
+        await_equal(self, lambda: reached(STRANGER), [6380])
 
     def test_bad_keys_and_a_taken_port_are_no_success(self):
         for keys, text in (

@@ -7,7 +7,7 @@ import re
 import fixture
 from fixture import TUNNEL_PORT, changed, input_rules, killed
 from outages import restart
-from peers import app, apply, find, leases, running, wait
+from peers import app, apply, command, find, leases, running, wait
 
 
 class ProblemsTest(fixture.TwoMachinesTest):
@@ -131,6 +131,11 @@ class ProblemsTest(fixture.TwoMachinesTest):
             apply(self.site, app("/db", self.two), wait=False)
             wait("explain names the feature", lambda: "network:cluster"
                  in self.site.agora("explain", "app", "/db"))
-            self.assertEqual(running("/db"), [])
+            # Its assigned port would be open to strangers.
+            apply(self.site, app("/open", self.two, network=None, port=None,
+                                 cmd=command("/open", "$PORT0")), wait=False)
+            wait("explain names the remedy", lambda: "install nftables"
+                 in self.site.agora("explain", "app", "/open"))
+            self.assertEqual(running("/db") + running("/open"), [])
         restart(self.two, ["agent"])
         find("/db")

@@ -24,7 +24,7 @@ SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
           "compose", "rules", "balancer", "lost_binds", "releases",
           "builds", "kept_images", "primary",
           "firewall", "exposure", "goals", "bind_goals", "address",
-          "balancer_goals", "cost_goals", "waits")
+          "balancer_goals", "cost_goals", "encryption_goals", "waits")
 
 
 def parse_options():
