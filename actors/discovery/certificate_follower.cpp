@@ -77,12 +77,10 @@ std::set<std::string> certificate_follower::held_hosts() const {
   return hosts;
 }
 
-std::set<std::string> certificate_follower::unsecured_hosts() const {
-  std::set<std::string> hosts;
-  for (const auto& [host, problem] : problems_)
-    if (problem != "pending" && !held_.contains(host))
-      hosts.insert(host);
-  return hosts;
+https_promise certificate_follower::promise() const {
+  if (!is_enabled_)
+    return {false, held_hosts()};
+  return {*is_enabled_, *is_enabled_ ? unsecured_ : std::set<std::string>{}};
 }
 
 certificate_follower::certificate_follower(
@@ -187,7 +185,7 @@ bool certificate_follower::poll(bool is_loaded) {
     return false;
   auto state = [this] {
     return std::tuple{version() + challenges_ + name_.SerializeAsString(),
-                      is_on(), unsecured_hosts()};
+                      promise()};
   };
   auto before = state();
   take(*response);
@@ -232,6 +230,7 @@ void certificate_follower::take(const https::Response& response) {
       logfmt::warn("challenges not stored reason={}", text_of(bad));
   problems_.clear();
   std::set<std::string> refused;
+  auto was_unsecured = std::exchange(unsecured_, {});
   for (const auto& one : response.certificates()) {
     if (auto bad = one.has_pem() ? store(one) : status{})
       problems_[one.host()] = "not stored: " + text_of(bad);
@@ -240,6 +239,10 @@ void certificate_follower::take(const https::Response& response) {
         = one.state() + (one.has_problem() ? ": " + one.problem() : "");
     if (one.state() == "refused")
       refused.insert(one.host());
+    // Each retry of a failed order is "pending" again.
+    if (!held_.contains(one.host()) && one.state() != "valid"
+        && (one.state() != "pending" || was_unsecured.contains(one.host())))
+      unsecured_.insert(one.host());
   }
   // A wildcard serves the hosts below it until they have their own.
   std::set<std::string> needed;

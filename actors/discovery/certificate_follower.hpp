@@ -9,6 +9,19 @@
 
 namespace agora::discovery {
 
+/// The hosts that have a certificate from the cluster, or can expect one.
+struct https_promise {
+  bool is_for_all = false;
+  /// For these, such as "a.example" or "*.example", the opposite holds.
+  std::set<std::string> exceptions = {};
+
+  bool covers(const std::string& host) const {
+    return is_for_all != exceptions.contains(host);
+  }
+
+  friend bool operator==(const https_promise&, const https_promise&) = default;
+};
+
 /// One proxy's part of automatic HTTPS. It tells the leader which hosts the
 /// proxy routes, and keeps their certificates, the challenges and the cluster's
 /// name in files, so that a restart needs no master. It runs on its output's
@@ -52,14 +65,10 @@ public:
     return !is_enabled_.value_or(true);
   }
 
-  /// Whether the cluster issues certificates. Until the leader has answered,
-  /// those from before a restart tell.
-  bool is_on() const {
-    return is_enabled_.value_or(!held_.empty());
-  }
-
-  /// The hosts whose first certificate was refused, or whose order has failed.
-  std::set<std::string> unsecured_hosts() const;
+  /// All hosts but those whose first certificate was refused or has failed.
+  /// Until the leader has answered, only those that it has a certificate for,
+  /// since a browser remembers a wrong redirect.
+  https_promise promise() const;
 
   /// The hosts that it has a certificate for.
   std::set<std::string> held_hosts() const;
@@ -93,6 +102,7 @@ private:
   std::map<std::string, std::map<std::string, std::string>> wanted_;
   std::map<std::string, held_file> held_;
   std::map<std::string, std::string> problems_;
+  std::set<std::string> unsecured_;
   std::string challenges_;
   /// Unset until the leader has answered.
   std::optional<bool> is_enabled_;

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/discovery/certificate_follower.hpp"
 #include "actors/discovery/output.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/messaging/address.hpp"
@@ -34,10 +35,7 @@ struct automatic_https {
   std::string version;
   std::vector<std::string> challenges;
   name_route name = {};
-  /// The cluster issues certificates.
-  bool is_on = false;
-  /// The hosts that cannot get one, such as "a.example" or "*.example".
-  std::set<std::string> unsecured_hosts = {};
+  https_promise promise = {};
 };
 
 struct haproxy_layout {

@@ -223,10 +223,9 @@ private:
     auto holds_ports = workers_.worker() != 0 || !options_.layout.is_standalone;
     const auto& follower = options_.follower;
     if (follower)
-      file_.set_automatic({follower->certificates(), follower->version(),
-                           follower->challenges(),
-                           read_name_route(follower->name()), follower->is_on(),
-                           follower->unsecured_hosts()});
+      file_.set_automatic(
+        {follower->certificates(), follower->version(), follower->challenges(),
+         read_name_route(follower->name()), follower->promise()});
     if (options_.users)
       file_.set_users(options_.users->lists());
     file_.set_logs_requests(options_.requests && options_.requests->is_fed());

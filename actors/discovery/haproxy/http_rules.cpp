@@ -125,7 +125,7 @@ void write_default_redirect(config_writer& out, const haproxy_layout& layout,
   std::set<std::string> hosts;
   for (const auto& match : routing.matches)
     if (auto host = certificate_host(match);
-        !host.empty() && !layout.automatic.unsecured_hosts.contains(host))
+        !host.empty() && layout.automatic.promise.covers(host))
       hosts.insert(std::move(host));
   for (const auto& host : hosts)
     if (host.starts_with('*'))
@@ -260,8 +260,7 @@ void write_http_rules(config_writer& out, const haproxy_layout& layout,
   write_forwarding_headers(out, layout);
   // Before the access rules, which would ask for a password without TLS.
   write_redirects(out, layout, settings);
-  if (settings.prefers_https && !settings.redirects_to_https && layout.https
-      && layout.automatic.is_on)
+  if (settings.prefers_https && !settings.redirects_to_https && layout.https)
     write_default_redirect(out, layout, routing);
   if (!settings.access.empty())
     write_access_rules(out, layout, settings);
