@@ -135,6 +135,8 @@ class BalancerTest(PublicTest):
                    {**web("/legacy", labels={"HAPROXY_GROUP": "external"}),
                     "http": guarded})
         ann = "--user", "ann:sesame"
+        # A new cluster's balancer has yet to hear that it gets certificates.
+        self.await_status(200, "https://safe.example")
         for url in "safe.example/", "safe.example/in", "legacy.example/in":
             for flags in (), ann, (*ann, "-HX-Forwarded-Proto: https"):
                 self.assertEqual(self.curl("http://" + url, *flags)[:2],
@@ -369,6 +371,27 @@ class BalancerTest(PublicTest):
                 "image": f"{REGISTRY}/dns", "x-agora": {"minReadySeconds": 0},
                 "ports": ports}}}))
         return self.one.shell("cd /srv; agora up --wait")
+
+    def test_up_fails_for_a_release_that_answers_500(self):
+        def up(status, *flags):
+            page = f"#!/bin/sh\nprintf 'HTTP/1.0 {status} -\\r\\n\\r\\n{{}}'"
+            script = ('mkdir -p /tmp/cgi-bin; cd /tmp/cgi-bin; printf %s "$$0" '
+                      ">index.cgi; chmod +x *; exec httpd -f -p 53 -h /tmp")
+            return self.site.tool("up", "--wait", *flags, "-f", self.write({
+                "name": "paged", "services": {"web": {
+                    "image": f"{REGISTRY}/dns", "stop_grace_period": "0s",
+                    "command": ["sh", "-c", script, page], "x-agora": {
+                        "port": 53, "domains": ["paged.example"]}}}}))
+
+        self.publish_image()
+        self.addCleanup(self.site.agora, "down", "-p", "paged")
+        done = up(200)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        done = up(500, "--wait-timeout=15s")
+        self.assertEqual(done.returncode, 1, done.stdout)
+        peers.wait("it is held back", lambda: "answers GET / with 500"
+                   in self.site.agora("explain", "app", "/paged/web"))
+        self.await_status(200, "https://paged.example")
 
     def test_a_compose_project_serves_udp_beside_tcp(self):
         self.assertIn(":5300/udp", self.up("names", ["5300:53", "5300:53/udp"]))

@@ -151,7 +151,8 @@ class TenantTest(Site):
             f"--nginx-program={ROOT}/build/servers/usr/sbin/nginx")
         ca = Pebble(self, nginx)
         self.configure(*ca.flags, "--private=*.internal")
-        self.serve("/own", "a.own.example,*.apps.internal,192.0.2.1")
+        self.serve("/own", "a.own.example,*.apps.internal,192.0.2.1",
+                   REDIRECT_TO_HTTPS="false")
         self.serve("/web", "shop.example,localhost,*.shop.example", "shop")
         eventually(lambda: "policy does not grant" in self.agora(
             "explain", "app", "/web", token=token))
@@ -166,6 +167,10 @@ class TenantTest(Site):
         self.await_problem("localhost", "names a master or an agent")
         self.await_problem("*.shop.example", "needs --dns-hook")
         self.await_problem("192.0.2.1", "not a DNS name")
+        # Only a host that can get a certificate is redirected by default.
+        for host, status in ("shop.example", 301), ("a.shop.example", 200):
+            eventually(lambda: request(plain, "/", None,
+                                       {"Host": host}).status == status)
         eventually(lambda: b"discovery_certificate_problems 3"
                    in request(api, "/metrics").data)
         self.assertEqual(set(self.listed(token=token)),

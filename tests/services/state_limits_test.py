@@ -50,8 +50,8 @@ class StateLimitsTest(ServicesTest):
         self.fail_over()
         self.cluster.agora("project", "rollback", "shop", "--wait")
         for name in "abcd":
-            self.assertIn("x" * 70 * 1024,
-                          self.cluster.agora("export", f"/shop/{name}"))
+            shown = self.call(f"/v2/apps/shop/{name}?embed=agora").data
+            self.assertTrue(b"x" * 70 * 1024 in shown, shown[:200])
 
     def test_definitions_outlast_a_failover_under_a_low_value_limit(self):
         self.start(master_flags=["--framework-state-value-limit=2KiB"])
