@@ -21,11 +21,13 @@ bool is_erasable(const job_context& context, const Run& run) {
 /// History that filled the state would keep new runs from starting.
 bool has_excess_history(const job_context& context) {
   constexpr size_t divisor = 8;
+  // Its own, and its workflow's.
+  constexpr size_t keys_per_run = 2;
   auto most = context.commits.budget().limit();
   return context.history_bytes()
            > std::min(context.limits.history_bytes, most.bytes / divisor)
          || context.runs.all().size() - context.runs.active().size()
-              > most.keys / divisor;
+              > most.keys / (divisor * keys_per_run);
 }
 
 } // namespace
@@ -54,10 +56,18 @@ void history_trimmer::trim_total() {
 }
 
 bool history_trimmer::erase_one() {
+  // A small state may hold fewer runs than there are jobs, and a client that
+  // waits must still find its run's result.
+  constexpr timestamp reading_time = 60'000;
+  auto keeps_results
+    = context_.history_bytes() <= context_.limits.history_bytes;
   auto& runs = context_.runs;
   for (const auto& [count, job] : runs.longest_histories())
     for (auto number : runs.of_job(job).ended)
-      if (is_erasable(context_, runs.all().at(number).record())) {
+      if (auto run = runs.all().at(number).record();
+          is_erasable(context_, run)
+          && !(keeps_results && count == 1
+               && std::abs(context_.now - run.ended_at()) < reading_time)) {
         runs.erase(number);
         review_workflows(context_);
         return true;
