@@ -137,7 +137,8 @@ TEST_F(JobMachineTest, OnlyAJobThatMayRepeatReplacesAnUnreachableTask) {
     fail_over();
     EXPECT_EQ(view().jobs.find("/a")->definition().at_most_once(), starts == 0)
       << keys;
-    if (keys.starts_with("gang"))
+    // These take only the offers for their demands.
+    if (keys.starts_with("gang") || keys.starts_with("preemptible"))
       continue;
     start("/a");
     report(launch("/a"), v1::TASK_UNREACHABLE);

@@ -199,7 +199,7 @@ TEST_P(JobStepTest, AStartInTheMiddleNeedsTheEarlierOutputs) {
 }
 
 TEST_F(JobMachineTest, WaitsForOutputsThatReconciliationHasStripped) {
-  deploy("/a", "outputs: [A]");
+  deploy("/a", "outputs: [A], atMostOnce: false");
   auto run = start("/a");
   auto task = launch("/a");
   for (int i = 0; i < 24; ++i) {

@@ -75,6 +75,7 @@ TEST_F(JobMachineTest, JobsFinishTheirWorkWithinTheMastersLimit) {
         finish(task);
     }
     EXPECT_EQ(record(run).state(), Run::SUCCEEDED);
+    wait(one_minute);
   };
   work_off(start("/wide"));
   for (size_t i = 0; i < keys_limit; ++i)

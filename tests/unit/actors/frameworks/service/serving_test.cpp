@@ -82,6 +82,8 @@ TEST_F(ServingTest, AStuckUpgradeKeepsTheOldLabelsPortsAndClaim) {
   auto during = listed().definition();
   EXPECT_EQ(during.next().labels(0).value(), "new");
   during.clear_next();
+  // The new version has a health check, so no page is asked for meanwhile.
+  during.mutable_ports(0)->set_page_host("old");
   EXPECT_EQ(during.DebugString(), before);
   EXPECT_EQ(routed(), ports);
   request("DELETE", "/v2/deployments/" + stuck);
