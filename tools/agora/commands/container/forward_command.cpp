@@ -4,6 +4,7 @@
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/messaging/forwarded_socket.hpp"
 #include "runtime/security/plain_clients.hpp"
+#include "runtime/security/private_values.hpp"
 #include "tools/agora/client/container_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"
@@ -43,6 +44,8 @@ result<forward_target> find_forward_target(const tool_settings& settings,
   for (const auto& one : task->info().command().environment().variables()) {
     auto declared = setting_codec<uint16_t>::parse(
       one.name().starts_with("PORT_") ? one.name().substr(5) : "");
+    if (declared && one.value() == hidden_value)
+      return fail(errc::permission_denied, "a viewer may not forward ports");
     if (auto host = setting_codec<uint16_t>::parse(one.value());
         declared && host)
       found.ports[*declared] = is_on_host ? *host : *declared;
