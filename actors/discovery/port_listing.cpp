@@ -5,8 +5,11 @@
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/node/node_program.hpp"
 
 #include <spdlog/fmt/fmt.h>
+
+#include <algorithm>
 
 namespace agora::discovery {
 
@@ -15,12 +18,22 @@ port_listing::port_listing(std::filesystem::path file)
   // So a restart with the same sockets needs no room on the disk.
   constexpr size_t bytes_limit = size_t{4} << 20;
   if (auto text = read_text_file(file_, bytes_limit))
-    written_ = std::move(*text);
+    written_ = trim_blanks(*text);
 }
 
 status port_listing::update(const std::vector<node_address>& tcp,
                             const std::vector<node_address>& udp) {
-  std::vector<std::string> words;
+  return write({}, tcp, udp);
+}
+
+status port_listing::extend(const std::vector<node_address>& tcp,
+                            const std::vector<node_address>& udp) {
+  return write(split_words(written_, ","), tcp, udp);
+}
+
+status port_listing::write(std::vector<std::string> words,
+                           const std::vector<node_address>& tcp,
+                           const std::vector<node_address>& udp) {
   auto add = [&](const auto& sockets, const char* protocol) {
     for (const auto& socket : sockets)
       if (!is_loopback(socket.host))
@@ -29,6 +42,8 @@ status port_listing::update(const std::vector<node_address>& tcp,
   };
   add(tcp, "tcp");
   add(udp, "udp");
+  std::ranges::sort(words);
+  words.erase(std::unique(words.begin(), words.end()), words.end());
   auto text = join_words(words, ",");
   if (file_.empty() || written_ == text)
     return {};

@@ -22,7 +22,15 @@ public:
   status update(const std::vector<node_address>& tcp,
                 const std::vector<node_address>& udp);
 
+  /// Like update(), but what is listed stays, for a proxy that still holds it.
+  status extend(const std::vector<node_address>& tcp,
+                const std::vector<node_address>& udp);
+
 private:
+  status write(std::vector<std::string> words,
+               const std::vector<node_address>& tcp,
+               const std::vector<node_address>& udp);
+
   std::filesystem::path file_;
   std::string written_;
 };

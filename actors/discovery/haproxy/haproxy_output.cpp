@@ -205,6 +205,11 @@ private:
         !marker.empty() && !workers_.loaded().backends.contains(marker))
       if (auto bad = reload(marker))
         return bad;
+    // After a failed reload, the old worker still serves its ports.
+    if (config_error_.empty())
+      if (auto bad
+          = listing_.update(file_.private_sockets(), relay_.private_sockets()))
+        config_error_ = text_of(bad);
     return update_servers(true);
   }
 
@@ -232,10 +237,11 @@ private:
     auto marker
       = file_.install(pools_, holds_ports ? workers_.loaded().frontends
                                           : std::set<std::string>{});
-    // HAProxy must not open a port of which the agent cannot learn.
-    if (auto bad = marker ? listing_.update(file_.private_sockets(),
-                                            relay_.private_sockets())
-                          : status{})
+    // HAProxy must not open a port of which the agent cannot learn. The
+    // relay's are open already, even if the file is refused.
+    if (auto bad
+        = listing_.extend(file_.private_sockets(), relay_.private_sockets());
+        bad && marker)
       marker = bad;
     if (follower && options_.layout.https)
       follower->want(pools_, file_.served_files());
