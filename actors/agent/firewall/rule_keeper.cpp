@@ -24,6 +24,7 @@ namespace {
 using network::RuleState;
 
 constexpr std::chrono::seconds watch_interval{1};
+constexpr std::chrono::seconds lookup_interval{30};
 constexpr std::chrono::seconds change_timeout{120};
 
 /// Protobuf's maps have no erase_if.
@@ -72,18 +73,41 @@ read_sockets(const std::filesystem::path& directory) {
 
 } // namespace
 
+RuleState resume_state(RuleState stored, const std::string& boot) {
+  if (!boot.empty() && stored.boot_id() == boot)
+    return stored;
+  RuleState fresh;
+  fresh.set_boot_id(boot);
+  // Other machines need this one's DNS also while no master answers. Unlike a
+  // missing list, an empty one would shut them all out.
+  if (stored.has_machines())
+    *fresh.mutable_machines() = stored.machines();
+  return fresh;
+}
+
+machine_lookup resolve_machines(
+  const network::Machines& hosts, const network::Machines& known,
+  const std::function<std::vector<std::string>(const std::string&)>& resolve) {
+  machine_lookup found;
+  std::set<std::string> all;
+  for (const auto& host : hosts.hosts()) {
+    auto addresses = resolve(host);
+    if (addresses.empty())
+      found.unresolved.push_back(host);
+    all.insert(addresses.begin(), addresses.end());
+  }
+  if (!found.unresolved.empty())
+    all.insert(known.hosts().begin(), known.hosts().end());
+  found.addresses.mutable_hosts()->Add(all.begin(), all.end());
+  return found;
+}
+
 rule_keeper::rule_keeper(rule_settings settings, std::filesystem::path file)
   : settings_(std::move(settings)), file_(std::move(file)) {
   auto boot = read_boot_id();
   if (!state_.ParseFromString(read_small_file(file_)))
     state_.Clear();
-  // Other machines need this one's DNS also while no master answers.
-  if (!boot || state_.boot_id() != *boot) {
-    auto machines = state_.machines();
-    state_.Clear();
-    *state_.mutable_machines() = std::move(machines);
-  }
-  state_.set_boot_id(boot ? *boot : "");
+  state_ = resume_state(std::move(state_), boot ? *boot : "");
   if (settings_.scope == port_scope::open)
     state_.clear_assigned();
   // Release 0.24 has stored the service ports among those of tasks.
@@ -221,14 +245,30 @@ void rule_keeper::set_network(
 // -- the thread ---------------------------------------------------------------
 
 void rule_keeper::look_up_machines(guard& lock) {
-  auto hosts = *std::exchange(new_machines_, {});
-  network::Machines found;
+  hosts_ = *std::exchange(new_machines_, {});
+  auto known = state_.machines();
   lock.unlock();
-  for (const auto& host : hosts.hosts())
-    for (const auto& address : network::addresses_of(host))
-      found.add_hosts(address);
+  auto found = resolve_machines(hosts_, known, network::addresses_of);
   lock.lock();
-  *state_.mutable_machines() = std::move(found);
+  *state_.mutable_machines() = std::move(found.addresses);
+  unresolved_ = std::move(found.unresolved);
+  lookup_due_ = std::chrono::steady_clock::now() + lookup_interval;
+  if (!unresolved_.empty())
+    logfmt::warn("machines not resolved count={} first={}", unresolved_.size(),
+                 unresolved_.front());
+}
+
+/// Only one name at a time, since each task's start waits for this thread.
+void rule_keeper::retry_lookup(guard& lock) {
+  std::rotate(unresolved_.begin(), unresolved_.begin() + 1, unresolved_.end());
+  lock.unlock();
+  auto addresses = network::addresses_of(unresolved_.front());
+  lock.lock();
+  lookup_due_ = std::chrono::steady_clock::now() + lookup_interval;
+  if (addresses.empty() || new_machines_)
+    return;
+  new_machines_ = hosts_;
+  ++revision_;
 }
 
 void rule_keeper::follow_discovery(guard& lock) {
@@ -260,6 +300,8 @@ void rule_keeper::keep(const std::stop_token& stop) {
       watch_due = now + watch_interval;
       follow_discovery(lock);
     }
+    if (!unresolved_.empty() && now >= lookup_due_)
+      retry_lookup(lock);
     auto has_changed = has_work();
     auto revision = revision_;
     if (new_machines_)

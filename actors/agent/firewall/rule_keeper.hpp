@@ -6,10 +6,27 @@
 
 #include <condition_variable>
 #include <filesystem>
+#include <functional>
 #include <mutex>
 #include <thread>
 
 namespace agora::firewall {
+
+/// What a stored state is worth to an agent that starts.
+/// @param boot Empty if it is unknown.
+network::RuleState resume_state(network::RuleState stored,
+                                const std::string& boot);
+
+struct machine_lookup {
+  network::Machines addresses;
+  std::vector<std::string> unresolved;
+};
+
+/// While a name has no address, the `known` addresses stay: a resolver that
+/// fails must not shut the balancers out.
+machine_lookup resolve_machines(
+  const network::Machines& hosts, const network::Machines& known,
+  const std::function<std::vector<std::string>(const std::string&)>& resolve);
 
 /// The one owner of an agent's rules for the bridge, for host ports and in the
 /// machine's firewall. Its thread starts once there is work, and restores what
@@ -69,6 +86,7 @@ private:
   status await_revision(guard& lock);
   void keep(const std::stop_token& stop);
   void look_up_machines(guard& lock);
+  void retry_lookup(guard& lock);
   void follow_discovery(guard& lock);
   std::vector<doctor::Firewall::Problem> problems() const;
 
@@ -81,6 +99,10 @@ private:
   network::RuleState state_;
   /// They may be names, which the thread looks up.
   std::optional<network::Machines> new_machines_;
+  /// Of the last lookup. Only the thread uses these three.
+  network::Machines hosts_;
+  std::vector<std::string> unresolved_;
+  std::chrono::steady_clock::time_point lookup_due_;
   own_generations own_generations_;
   uint64_t revision_ = 0;
   uint64_t applied_ = 0;

@@ -222,6 +222,33 @@ TEST(MachineTable, AnUpgradedAgentServesOnUntilItKnowsTheMachines) {
               Not(HasSubstr(for_anybody)));
 }
 
+TEST(MachineTable, AStartInventsNoListOfMachines) {
+  EXPECT_FALSE(resume_state({}, "new").has_machines());
+  EXPECT_FALSE(
+    resume_state(rule_state("boot_id: 'old'"), "new").has_machines());
+  auto rebooted = resume_state(
+    rule_state("boot_id: 'old' assigned {key: 1} machines {hosts: '10.0.0.2'}"),
+    "new");
+  EXPECT_THAT(rebooted.machines().hosts(), ElementsAre("10.0.0.2"));
+  EXPECT_TRUE(rebooted.assigned().empty());
+}
+
+TEST(MachineTable, AFailedLookupKeepsTheKnownMachines) {
+  auto hosts = rule_state("machines {hosts: ['a', 'b']}").machines();
+  auto known = rule_state("machines {hosts: '10.0.0.9'}").machines();
+  std::map<std::string, std::vector<std::string>> names{{"a", {"10.0.0.1"}}};
+  auto resolve = [&](const std::string& name) {
+    return names[name];
+  };
+  auto found = resolve_machines(hosts, known, resolve);
+  EXPECT_THAT(found.addresses.hosts(), ElementsAre("10.0.0.1", "10.0.0.9"));
+  EXPECT_THAT(found.unresolved, ElementsAre("b"));
+  names["b"] = {"10.0.0.2"};
+  found = resolve_machines(hosts, found.addresses, resolve);
+  EXPECT_THAT(found.addresses.hosts(), ElementsAre("10.0.0.1", "10.0.0.2"));
+  EXPECT_THAT(found.unresolved, IsEmpty());
+}
+
 TEST(SocketListing, ReadsBothFormsAndSkipsAllElse) {
   std::vector<std::string> read;
   for (const auto& socket :
