@@ -80,19 +80,23 @@ std::string find_facts(const agent_network_settings& own,
   for (const auto& name : own.users)
     if (auto user = look_up_user(name))
       facts.users.push_back(std::to_string(user->uid));
+  // The key also tells the leader that encryption can be switched on. Peers
+  // need it whatever else is missing.
+  status no_key;
+  if (facts.public_key.empty()) {
+    if (auto key = wireguard_public_key(own.key_file()))
+      facts.public_key = key->substr(0, key->find('\n'));
+    else
+      no_key = key.error();
+  }
   if (auto missing = missing_for_network(own.cni.plugins, settings.encrypt());
       !missing.empty())
     return missing;
   if (!unique_fd{::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP)}
       && errno == EPERM)
     return "it cannot ping its peers to find dead ones: give it CAP_NET_RAW";
-  // The key also tells the leader that encryption can be switched on.
-  if (facts.public_key.empty()) {
-    if (auto key = wireguard_public_key(own.key_file()))
-      facts.public_key = key->substr(0, key->find('\n'));
-    else if (settings.encrypt())
-      return text_of(key.error());
-  }
+  if (no_key && settings.encrypt())
+    return text_of(no_key);
   auto range = address_plan{settings}.range();
   if (auto bridge = parse_subnet(own.cni.bridge_subnet);
       bridge && bridge->overlaps(range))

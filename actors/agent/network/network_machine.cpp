@@ -52,6 +52,8 @@ std::optional<Update> network_machine::receive(Update update) {
     session_->has_nodes = true;
   }
   inputs_.view.complete(update);
+  if (update.has_settings())
+    delay_host_traffic(update);
   if (update.has_settings()
       && !is_same(inputs_.view.settings(), update.settings()))
     facts_.reset();
@@ -75,6 +77,25 @@ std::optional<Update> network_machine::receive(Update update) {
     disconnect();
   }
   return update;
+}
+
+/// A network of release 0.24 may encrypt through a tunnel that has never
+/// worked, because no task has used it. The balancers' traffic must not follow
+/// it there. The leader repeats its settings once this agent is ready.
+void network_machine::delay_host_traffic(Update& update) {
+  const auto& view = inputs_.view;
+  delays_hosts_ = update.tunnels_hosts() && !view.tunnels_hosts()
+                  && view.settings() && view.settings()->encrypt()
+                  && !has_reached_peers();
+  if (delays_hosts_)
+    update.clear_tunnels_hosts();
+}
+
+bool network_machine::has_reached_peers() const {
+  return facts_
+         && std::ranges::all_of(inputs_.peers, [this](const peer_node& peer) {
+              return handshakes_.contains(peer.public_key);
+            });
 }
 
 void network_machine::disconnect() {
@@ -113,11 +134,8 @@ Report::State network_machine::state() const {
   auto own_layout = layout();
   if (own_layout)
     condition.set_mtu(own_layout->mtu());
-  if (own_layout && own_layout->tries_wireguard
-      && std::ranges::all_of(inputs_.peers, [this](const peer_node& peer) {
-           return handshakes_.contains(peer.public_key);
-         }))
-    condition.set_is_ready_to_encrypt(true);
+  if (own_layout && own_layout->tries_wireguard)
+    condition.set_is_ready_to_encrypt(has_reached_peers());
   for (const auto& one : peer_problems_)
     if (condition.peers_size() < peer_problems_limit)
       *condition.add_peers() = one;
@@ -230,9 +248,12 @@ void network_machine::report_probe(ProbeResult outcome) {
 std::optional<node_layout> network_machine::layout() const {
   const auto* own = inputs_.view.own_node();
   // Rules for a range that overlaps a route would cut the machine off. But
-  // tasks that run already must not lose theirs.
+  // tasks that run already must not lose theirs, nor peers the tunnel by which
+  // they reach this machine.
+  auto is_needed = !inputs_.members.empty()
+                   || (inputs_.view.tunnels_hosts() && !inputs_.peers.empty());
   if (own == nullptr || !facts_ || facts_->address == 0
-      || (!facts_->obstacle.empty() && inputs_.members.empty()))
+      || (!facts_->obstacle.empty() && !is_needed))
     return std::nullopt;
   const auto& settings = *inputs_.view.settings();
   const address_plan plan{settings};
@@ -242,7 +263,8 @@ std::optional<node_layout> network_machine::layout() const {
     *facts_};
   made.machine.obstacle.clear();
   made.tunnels_hosts = made.encrypts && inputs_.view.tunnels_hosts();
-  made.tries_wireguard = awaits_encryption_ && !facts_->public_key.empty();
+  made.tries_wireguard
+    = (awaits_encryption_ || delays_hosts_) && !facts_->public_key.empty();
   return made;
 }
 

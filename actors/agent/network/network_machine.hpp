@@ -136,6 +136,8 @@ private:
     Report next;
   };
 
+  void delay_host_traffic(Update& update);
+  bool has_reached_peers() const;
   void find_peers();
   void choose_pinged();
   Report::State state() const;
@@ -151,6 +153,7 @@ private:
   ping_targets pinged_;
   std::vector<PeerProblem> peer_problems_;
   bool awaits_encryption_ = false;
+  bool delays_hosts_ = false;
   std::set<std::string> handshakes_;
 
   std::optional<rule_planner> planner_;

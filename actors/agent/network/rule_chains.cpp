@@ -171,7 +171,11 @@ chain divert_own {
 chain divert_forwarded {
   type filter hook prerouting priority dstnat + 10
   iifname $wireguard ip saddr @machines ct mark set ct mark | $diverted
-  ip daddr @machines goto divert
+  ip daddr != @machines accept
+  ct direction reply goto divert
+  # The tunnel would give a stranger's request this machine's address.
+  iifname @links goto divert
+  iifname $bridge_link goto divert
 }
 
 # An answer takes the way of its request.
@@ -199,11 +203,10 @@ chain leave_encrypted {
 )";
 
 /// The ports that must work without the tunnel: its own, SSH, and those by
-/// which agents learn their peers' keys and operators find a fault. They have
-/// TLS.
+/// which agents learn their peers' keys. They have TLS.
 std::string direct_ports(const node_layout& layout) {
-  std::set<uint32_t> ports{22,   443,  5050, 5051,        7050,
-                           7051, 8080, 8090, layout.port, layout.port + 1};
+  std::set<uint32_t> ports{22,   5050,        5051,           7050,
+                           7051, layout.port, layout.port + 1};
   ports.insert(layout.machine.master_ports.begin(),
                layout.machine.master_ports.end());
   return fmt::format("{{ {} }}", fmt::join(ports, ", "));
@@ -241,6 +244,7 @@ std::string table_script(const node_layout& layout) {
   define("resolver", resolver_port);
   define("tunnel", fmt::format("\"{}\"", tunnel_device));
   define("wireguard", fmt::format("\"{}\"", layout.wireguard_device()));
+  define("bridge_link", fmt::format("\"{}\"", firewall::bridge_device));
   define("diverted", diverted_bit);
   define("marked", marked_bit);
   define("trusted", trusted_mark);

@@ -34,9 +34,17 @@ agents_delaying_encryption(const master_context& context,
                            const node_book& nodes) {
   const auto& table = context.state.network();
   const auto& settings = table.settings();
-  if (settings && settings->encrypt())
-    if (auto older = older_nodes(context.state); !older.empty())
-      return older;
+  if (settings && settings->encrypt()) {
+    auto ids = older_nodes(context.state);
+    for (const auto& [id, node] : table.nodes())
+      if (const auto& condition = nodes.condition_of(agent_id{id});
+          context.agents.attached(agent_id{id})
+          && condition.has_is_ready_to_encrypt()
+          && !condition.is_ready_to_encrypt())
+        ids.insert(id);
+    if (!ids.empty())
+      return ids;
+  }
   if (!settings || !awaits_encryption(*settings, table.nodes()))
     return std::nullopt;
   std::set<std::string> ids;

@@ -47,6 +47,9 @@ void network_handler::take_report(const agent_id& agent,
     screen_agent_state(state, address_plan{*settings_}.range());
     nodes_.take(agent, state.condition());
     must_review_encryption_ |= state.condition().is_ready_to_encrypt();
+    // It has put off Update.tunnels_hosts until now.
+    if (settings_->encrypt() && state.condition().is_ready_to_encrypt())
+      sender_.send(agent, sender_.settings());
     if (state.has_node()) {
       state.mutable_node()->set_agent_id(agent.text());
       parts_->planner.want_node(state.node());

@@ -117,11 +117,11 @@ network_handler::check_change(const cluster::NetworkChanged& change) const {
     else if (!table.settings() && nodes_.has_own_network(agent.id))
       obstacle = "the agent on " + agent.hostname
                  + " has a CNI network called `cluster`; rename that one first";
-    else if (starts_encryption && node != nullptr && node->public_key().empty()
-             && agent.attached() && first_network_task(agent) != nullptr)
+    else if (starts_encryption && node != nullptr && node->public_key().empty())
       obstacle = "the agent on " + agent.hostname
                  + " has no WireGuard key, so its tasks would be cut off; "
-                   "install wireguard-tools there, and try again";
+                   "install wireguard-tools there, or remove a dead agent with "
+                   "`agora gone`";
     return obstacle.empty();
   });
   return obstacle.empty() ? status{} : fail(errc::conflict, obstacle);

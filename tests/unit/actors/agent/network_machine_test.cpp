@@ -144,6 +144,63 @@ TEST_F(NetworkMachineTest, ObstacleSparesTheRulesOfRunningTasks) {
   EXPECT_FALSE(settle().layout);
 }
 
+class EncryptingMachineTest : public NetworkMachineTest {
+public:
+  EncryptingMachineTest() {
+    all.mutable_settings()->set_encrypt(true);
+    all.mutable_nodes(1)->set_public_key("peer");
+    facts.public_key = "own";
+  }
+
+  node_layout follow(bool tunnels_hosts) {
+    all.set_tunnels_hosts(tunnels_hosts);
+    machine.receive(all);
+    machine.set_facts(facts, all.settings());
+    return machine.layout().value();
+  }
+
+  machine_facts facts = own_facts();
+};
+
+TEST_F(EncryptingMachineTest, UpgradedNetworkTunnelsHostsAfterAllHandshakes) {
+  follow(false);
+  EXPECT_FALSE(follow(true).tunnels_hosts);
+  auto waiting = machine.take_report(now)->state().condition();
+  EXPECT_TRUE(waiting.has_is_ready_to_encrypt());
+  EXPECT_FALSE(waiting.is_ready_to_encrypt());
+  machine.set_handshakes({"peer"});
+  EXPECT_TRUE(
+    machine.take_report(now)->state().condition().is_ready_to_encrypt());
+  EXPECT_TRUE(follow(true).tunnels_hosts);
+  machine.set_handshakes({});
+  EXPECT_TRUE(follow(true).tunnels_hosts);
+  EXPECT_FALSE(
+    machine.take_report(now)->state().condition().has_is_ready_to_encrypt());
+}
+
+TEST_F(EncryptingMachineTest, ObstacleSparesTheTunnelOfHostPorts) {
+  facts.obstacle = "overlap";
+  EXPECT_TRUE(follow(true).tunnels_hosts);
+  EXPECT_EQ(machine.problem(), "overlap");
+}
+
+TEST_F(EncryptingMachineTest, TunnelTakesWebPortsButNoStrangersRequest) {
+  follow(true);
+  auto script = settle().rules.script;
+  EXPECT_THAT(
+    script,
+    HasSubstr("th dport != { 22, 5050, 5051, 7050, 7051, 7052, 7053 }"));
+  auto chain = script.substr(script.find("chain divert_forwarded"));
+  std::vector<std::string> diverted;
+  for (const auto& line : split_words(chain.substr(0, chain.find('}')), "\n"))
+    if (line.ends_with("goto divert"))
+      diverted.push_back(line);
+  EXPECT_THAT(diverted,
+              testing::ElementsAre(HasSubstr("ct direction reply"),
+                                   HasSubstr("iifname @links"),
+                                   HasSubstr("iifname $bridge_link")));
+}
+
 TEST_F(NetworkMachineTest, NamesDependOnTheClient) {
   add_service(all, {"", "/db"}, 11, {});
   add_service(all, {"b/c", "/a.p.i"}, 12, {})

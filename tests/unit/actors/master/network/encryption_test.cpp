@@ -52,13 +52,35 @@ TEST_F(NetworkEncryptionTest, AbsentAgentDelaysTheSwitchUntilItIsGone) {
   configure();
   auto absent = join_at("203.0.113.1");
   auto present = join_at("203.0.113.2");
+  auto third = join_at("203.0.113.3");
   report_ready(absent);
   fail_over();
+  connect(third);
+  report_ready(third);
   connect(present);
   report_ready(present);
   EXPECT_FALSE(present.settings.encrypt());
   mark_gone(absent);
   EXPECT_TRUE(hear(present).settings.encrypt());
+}
+
+TEST_F(NetworkEncryptionTest, LoneMachineDoesNotSwitch) {
+  configure();
+  auto agent = join_at("203.0.113.1");
+  report_ready(agent);
+  EXPECT_FALSE(table().settings()->has_encrypt());
+}
+
+TEST_F(NetworkEncryptionTest, AgentThatPutsHostPortsOffIsNamedAndToldAgain) {
+  configure("settings {encrypt: true}");
+  auto agent = join_at("10.0.0.1");
+  agent.state.mutable_condition()->set_is_ready_to_encrypt(false);
+  upgrade(agent);
+  EXPECT_THAT(delaying(), testing::ElementsAre(agent.id));
+  hear(agent).tunnels_hosts = false;
+  report_ready(agent);
+  EXPECT_TRUE(hear(agent).tunnels_hosts);
+  EXPECT_THAT(delaying(), testing::IsEmpty());
 }
 
 TEST_F(NetworkEncryptionTest, OperatorsChoiceOfClearTextStays) {

@@ -25,7 +25,11 @@ TEST_F(ClusterNetworkTest, KeepsItsRangeWhileTasksUseIt) {
               HasSubstr("host-a has no WireGuard key"));
   agent.state.mutable_node()->set_public_key(std::string(43, 'A') + "=");
   tell(agent);
-  join("idle");
+  auto idle = join("idle");
+  EXPECT_THAT(configure("settings {encrypt: true}"),
+              HasSubstr("host-idle has no WireGuard key"));
+  idle.state.mutable_node()->set_public_key(std::string(43, 'B') + "=");
+  tell(idle);
   EXPECT_FALSE(overview().agents(0).is_awaited());
   EXPECT_EQ(configure("settings {encrypt: true}"), "");
   EXPECT_TRUE(overview().agents(0).is_awaited());
