@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/checks/reach_table.hpp"
 
+#include "actors/frameworks/service/model/http_key.hpp"
 #include "runtime/base/words.hpp"
 
 #include <algorithm>
@@ -22,15 +23,40 @@ constexpr reach_duration longest_reach_timeout = std::chrono::seconds{5};
 /// A first page may be slow, while its program compiles it or fills a cache.
 constexpr std::chrono::seconds page_timeout{15};
 
-std::string page_request(const std::string& host) {
-  return "GET / HTTP/1.1\r\nHost: " + host
-         + "\r\nUser-Agent: agora-readiness\r\nConnection: close\r\n\r\n";
+std::string port_label_of(const catalog::Definition& app, int port,
+                          const std::string& name) {
+  auto found = std::ranges::find(app.labels(),
+                                 "HAPROXY_" + std::to_string(port) + "_" + name,
+                                 [](const auto& label) {
+                                   return label.key();
+                                 });
+  return found != app.labels().end() ? found->value() : "";
 }
 
-/// A catalog's text must not add lines to the request.
-std::string page_host_of(const catalog::Definition::Port& port) {
-  constexpr size_t host_bytes = 255;
-  return is_token(port.page_host(), ".-_", host_bytes) ? port.page_host() : "";
+/// The first path that clients can reach, as the instance gets it.
+std::string page_path_of(const catalog::Definition& app, int port) {
+  if (app.http().strip_prefix()
+      || !port_label_of(app, port, "HTTP_BACKEND_PROXYPASS_PATH").empty())
+    return "/";
+  for (auto& path : split_words(port_label_of(app, port, "PATH"), " ,"))
+    if (path.starts_with('/'))
+      return std::move(path);
+  return service::bare_path(app.http().prefix()) + "/";
+}
+
+/// Empty if the port is asked for no page. An app that insists on TLS would
+/// answer a request without X-Forwarded-Proto with a redirect, however broken.
+std::string page_request_of(const catalog::Definition& app, int port) {
+  constexpr size_t text_bytes = 255;
+  const auto& host = app.ports(port).page_host();
+  auto path = page_path_of(app, port);
+  // A catalog's text must not add lines to the request.
+  if (host.empty() || !is_token(host, ".-_", text_bytes))
+    return "";
+  return "GET " + (is_token(path, "/.-_~%", text_bytes) ? path : "/")
+         + " HTTP/1.1\r\nHost: " + host
+         + "\r\nX-Forwarded-Proto: https\r\nUser-Agent: agora-readiness\r\n"
+           "Connection: close\r\n\r\n";
 }
 
 } // namespace
@@ -48,6 +74,8 @@ void reach_table::put(const std::string& name, const service_ptr& service,
   for (int i = 0; i < listed.definition().ports_size(); ++i) {
     if (!listed.definition().ports(i).is_watched())
       continue;
+    auto request
+      = routed.contains(i) ? page_request_of(listed.definition(), i) : "";
     for (const auto& one : listed.instances()) {
       if (i >= one.ports_size() || one.ports(i) == 0
           || one.ports(i) > UINT16_MAX
@@ -55,12 +83,9 @@ void reach_table::put(const std::string& name, const service_ptr& service,
         continue;
       const key which{name, one.id(), i};
       ended.erase(which);
-      put(which,
-          {one.is_displaced() ? "" : one.address(),
-           static_cast<uint16_t>(one.ports(i)), routed.contains(i),
-           one.awaits_answer(),
-           routed.contains(i) ? page_host_of(listed.definition().ports(i)) : "",
-           is_in_release});
+      put(which, {one.is_displaced() ? "" : one.address(),
+                  static_cast<uint16_t>(one.ports(i)), routed.contains(i),
+                  one.awaits_answer(), request, is_in_release});
     }
   }
   for (const auto& which : ended)
@@ -72,7 +97,7 @@ void reach_table::put(const key& which, target wanted) {
       known != targets_.end() && known->second.address == wanted.address
       && known->second.port == wanted.port
       && known->second.is_routed == wanted.is_routed
-      && known->second.page_host == wanted.page_host) {
+      && known->second.page_request == wanted.page_request) {
     known->second.is_in_release = wanted.is_in_release;
     known->second.is_awaited = wanted.is_awaited;
     return note_listing(which, known->second);
@@ -136,7 +161,7 @@ std::vector<probe> reach_table::take_probes(steady_time now) {
                       std::chrono::ceil<std::chrono::milliseconds>(timeout)});
     if (one.asks_page) {
       probes.back().timeout = page_timeout;
-      probes.back().request = page_request(one.page_host);
+      probes.back().request = one.page_request;
     }
     open_.emplace(one.open, std::move(which));
   }
@@ -174,7 +199,7 @@ void reach_table::take_connection(target& probed, probe_outcome outcome,
     probed.answers = true;
     probed.is_down = false;
     probed.failures = 0;
-    probed.asks_page = !probed.page_host.empty()
+    probed.asks_page = !probed.page_request.empty()
                        && (!probed.page_status || probed.has_failing_page()
                            || probed.is_in_release);
     probed.due = probed.asks_page ? now : now + watch_interval;

@@ -56,7 +56,7 @@ private:
     bool is_routed = true;
     bool is_awaited = false;
     /// Empty unless it is asked for GET /.
-    std::string page_host = {};
+    std::string page_request = {};
     /// Some instance of its service is awaited.
     bool is_in_release = false;
     bool answers = false;
@@ -75,7 +75,7 @@ private:
     steady_time page_since = {};
 
     bool is_known_to_answer() const {
-      return answers && (page_host.empty() || page_status);
+      return answers && (page_request.empty() || page_status);
     }
 
     bool has_failing_page() const {

@@ -86,6 +86,29 @@ TEST_F(ReachTest, AsksForThePageUntilItWorksAndAgainInARelease) {
   EXPECT_EQ(report.reaches(0).page_failure(), 503U);
 }
 
+TEST_F(ReachTest, AsksForThePageAsAClientWould) {
+  auto& app = *web.mutable_definition();
+  app.mutable_ports(0)->set_page_host("web.example");
+  auto request = [&] {
+    requests.clear();
+    put();
+    play(std::chrono::seconds{1}, probe_outcome::answered);
+    return requests.at(0);
+  };
+  app.mutable_http()->set_prefix("/api");
+  EXPECT_TRUE(request().starts_with("GET /api/ HTTP/1.1\r\n"));
+  app.mutable_http()->set_strip_prefix(true);
+  EXPECT_TRUE(request().starts_with(
+    "GET / HTTP/1.1\r\nHost: web.example\r\nX-Forwarded-Proto: https\r\n"));
+  app.clear_http();
+  auto& label = *app.add_labels();
+  label.set_key("HAPROXY_0_PATH");
+  label.set_value("/shop /cart");
+  EXPECT_TRUE(request().starts_with("GET /shop HTTP/1.1\r\n"));
+  label.set_value("/a\r\nX:y");
+  EXPECT_TRUE(request().starts_with("GET / HTTP/1.1\r\n"));
+}
+
 TEST_F(ReachTest, SendsNoHostThatWouldAddLinesToTheRequest) {
   web.mutable_definition()->mutable_ports(0)->set_page_host("a\r\nX: y");
   put();
