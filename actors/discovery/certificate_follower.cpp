@@ -77,10 +77,8 @@ std::set<std::string> certificate_follower::held_hosts() const {
   return hosts;
 }
 
-https_promise certificate_follower::promise() const {
-  if (!is_enabled_)
-    return {false, held_hosts()};
-  return {*is_enabled_, *is_enabled_ ? unsecured_ : std::set<std::string>{}};
+std::set<std::string> certificate_follower::redirected_hosts() const {
+  return is_enabled_.has_value() ? redirected_ : held_hosts();
 }
 
 certificate_follower::certificate_follower(
@@ -185,7 +183,7 @@ bool certificate_follower::poll(bool is_loaded) {
     return false;
   auto state = [this] {
     return std::tuple{version() + challenges_ + name_.SerializeAsString(),
-                      promise()};
+                      redirected_hosts()};
   };
   auto before = state();
   take(*response);
@@ -230,7 +228,6 @@ void certificate_follower::take(const https::Response& response) {
       logfmt::warn("challenges not stored reason={}", text_of(bad));
   problems_.clear();
   std::set<std::string> refused;
-  auto was_unsecured = std::exchange(unsecured_, {});
   for (const auto& one : response.certificates()) {
     if (auto bad = one.has_pem() ? store(one) : status{})
       problems_[one.host()] = "not stored: " + text_of(bad);
@@ -239,10 +236,6 @@ void certificate_follower::take(const https::Response& response) {
         = one.state() + (one.has_problem() ? ": " + one.problem() : "");
     if (one.state() == "refused")
       refused.insert(one.host());
-    // Each retry of a failed order is "pending" again.
-    if (!held_.contains(one.host()) && one.state() != "valid"
-        && (one.state() != "pending" || was_unsecured.contains(one.host())))
-      unsecured_.insert(one.host());
   }
   // A wildcard serves the hosts below it until they have their own.
   std::set<std::string> needed;
@@ -263,6 +256,15 @@ void certificate_follower::take(const https::Response& response) {
     std::filesystem::remove(file_of(entry.first), error);
     return !error;
   });
+  redirected_.clear();
+  if (!response.enabled())
+    return;
+  redirected_ = covered_;
+  auto held = held_hosts();
+  for (const auto& entry : wanted_)
+    if (is_covered_by(held, entry.first))
+      redirected_.insert(entry.first);
+  redirected_.merge(held);
 }
 
 std::string certificate_follower::version() const {

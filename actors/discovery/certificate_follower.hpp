@@ -9,19 +9,6 @@
 
 namespace agora::discovery {
 
-/// The hosts that have a certificate from the cluster, or can expect one.
-struct https_promise {
-  bool is_for_all = false;
-  /// For these, such as "a.example" or "*.example", the opposite holds.
-  std::set<std::string> exceptions = {};
-
-  bool covers(const std::string& host) const {
-    return is_for_all != exceptions.contains(host);
-  }
-
-  friend bool operator==(const https_promise&, const https_promise&) = default;
-};
-
 /// One proxy's part of automatic HTTPS. It tells the leader which hosts the
 /// proxy routes, and keeps their certificates, the challenges and the cluster's
 /// name in files, so that a restart needs no master. It runs on its output's
@@ -65,10 +52,10 @@ public:
     return !is_enabled_.value_or(true);
   }
 
-  /// All hosts but those whose first certificate was refused or has failed.
-  /// Until the leader has answered, only those that it has a certificate for,
-  /// since a browser remembers a wrong redirect.
-  https_promise promise() const;
+  /// The hosts, such as "a.example" or "*.example", that may be redirected to
+  /// HTTPS by default: only those with a certificate, since a browser remembers
+  /// a wrong redirect, and none if the cluster issues no certificates.
+  std::set<std::string> redirected_hosts() const;
 
   /// The hosts that it has a certificate for.
   std::set<std::string> held_hosts() const;
@@ -102,7 +89,8 @@ private:
   std::map<std::string, std::map<std::string, std::string>> wanted_;
   std::map<std::string, held_file> held_;
   std::map<std::string, std::string> problems_;
-  std::set<std::string> unsecured_;
+  /// As of the leader's last answer.
+  std::set<std::string> redirected_;
   std::string challenges_;
   /// Unset until the leader has answered.
   std::optional<bool> is_enabled_;

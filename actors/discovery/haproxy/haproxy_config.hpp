@@ -35,7 +35,8 @@ struct automatic_https {
   std::string version;
   std::vector<std::string> challenges;
   name_route name = {};
-  https_promise promise = {};
+  /// See certificate_follower.
+  std::set<std::string> redirected_hosts = {};
 };
 
 struct haproxy_layout {

@@ -230,7 +230,7 @@ private:
     if (follower)
       file_.set_automatic(
         {follower->certificates(), follower->version(), follower->challenges(),
-         read_name_route(follower->name()), follower->promise()});
+         read_name_route(follower->name()), follower->redirected_hosts()});
     if (options_.users)
       file_.set_users(options_.users->lists());
     file_.set_logs_requests(options_.requests && options_.requests->is_fed());

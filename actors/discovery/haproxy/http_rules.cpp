@@ -118,14 +118,14 @@ void write_redirects(config_writer& out, const haproxy_layout& layout,
       fmt::format("!{} {{ var(txn.host) -m found }}", came_by_https));
 }
 
-/// A host that cannot get a certificate keeps plain HTTP, since a redirect
+/// A host without a certificate keeps plain HTTP, since a redirect
 /// would take it off the air.
 void write_default_redirect(config_writer& out, const haproxy_layout& layout,
                             const route& routing) {
   std::set<std::string> hosts;
   for (const auto& match : routing.matches)
     if (auto host = certificate_host(match);
-        !host.empty() && layout.automatic.promise.covers(host))
+        layout.automatic.redirected_hosts.contains(host))
       hosts.insert(std::move(host));
   for (const auto& host : hosts)
     if (host.starts_with('*'))
