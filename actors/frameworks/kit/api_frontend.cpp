@@ -12,6 +12,13 @@ namespace agora::kit {
 
 namespace {
 
+/// Whether it may be what makes room in a full state. The handlers of sites
+/// refuse those that add something.
+bool may_free_room(const api_route& route, const http_request& request) {
+  return request.method == "DELETE" || route.action.starts_with("kill_")
+         || route.action == "apply_site" || route.action == "apply_job_site";
+}
+
 http_response relayed(result<http_response> answer, const std::string& prefix,
                       bool is_read) {
   if (!answer && code_of(answer.error()) == errc::limit_reached)
@@ -113,7 +120,7 @@ void api_frontend::run(const api_route& route, const api_call& call) {
   auto writes = is_change(request);
   if (writes && machine_.commits().bytes() > backlog_bytes)
     return call.reply->send(unavailable("Too many changes wait for the log"));
-  if (writes && request.method != "DELETE"
+  if (writes && !may_free_room(route, request)
       && route.handler.kind == route_kind::state)
     if (auto full
         = machine_.commits().budget().check_reserve({0, request.body.size()}))

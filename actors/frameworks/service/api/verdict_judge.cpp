@@ -100,7 +100,10 @@ verdict verdict_judge::decide(const service_entry& service,
             health.code, said};
   if (problem)
     return verdict_of_problem(service, *problem, may_fail);
-  if (survey.page)
+  // An app that has long been as it is must not fail its project's releases.
+  constexpr timestamp page_judged_for = 900'000;
+  if (survey.page
+      && since - service.record.target().configured_at() < page_judged_for)
     return verdict_of_problem(service, *survey.page, may_fail);
   if (health.is == is::fine)
     return {};

@@ -132,6 +132,16 @@ http_response deploy_site(api_call& call, service_change change) {
   });
 }
 
+/// Such a change passes when the state is full, since it makes room.
+bool only_deletes(const site_change& change) {
+  auto is_kept = [](const auto& entry) {
+    return entry.second.has_value();
+  };
+  return std::ranges::none_of(change.definitions.services, is_kept)
+         && std::ranges::none_of(change.definitions.groups, is_kept)
+         && std::ranges::none_of(change.rules, is_kept);
+}
+
 } // namespace
 
 http_response get_site(api_call& call) {
@@ -180,7 +190,9 @@ http_response apply_site(api_call& call) {
     call.found.require(false, error["id"].text(), error["text"].text());
   if (!change.errors.empty())
     return call.invalid();
-  if (auto full = call.table().budget().check_reserve({change.rules.size(), 0}))
+  if (auto full = call.table().budget().check_reserve(
+        {change.rules.size(), call.request.body.size()});
+      full && !only_deletes(change))
     return message_response(507, text_of(full));
   auto apply = [&](std::optional<size_t> release_bytes) {
     auto& definitions = change.definitions;

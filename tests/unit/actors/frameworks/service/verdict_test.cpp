@@ -184,6 +184,38 @@ TEST_F(VerdictTest, AFailingPageFailsAFirstDeploymentButNotTheHealth) {
   EXPECT_EQ(health_now()["state"].text(), "fine");
 }
 
+TEST_F(VerdictTest, AFailingPageFailsNoWaitThatBeginsLongAfterItsRelease) {
+  auto state_of_new_wait = [this] {
+    auto health = get("/agora/health/web");
+    return health["services"].items().at(0)["verdict"]["state"].text();
+  };
+  request("DELETE", "/v2/apps/web");
+  run_for(1'000);
+  balancers = {{"one", {"v1"}}};
+  page_failures = {{"v1", 500}};
+  release("v1", 8080, with_domain);
+  run_for(50'000);
+  EXPECT_EQ(state_of_new_wait(), "FAILED");
+  run_for(900'000);
+  EXPECT_EQ(state_of_new_wait(), "SUCCEEDED");
+}
+
+TEST_F(VerdictTest, AFullStateTakesKillsAndSitesThatOnlyDelete) {
+  auto apply = [this](const std::string& object) {
+    return request("POST", "/agora/site",
+                   fmt::format("{{'tenant': '{}', 'objects': [{}]}}",
+                               machine->view().context.table.scope.path,
+                               object))
+      .status;
+  };
+  machine->commits().budget().set_masters_limits(R"({"keys": 1})");
+  EXPECT_EQ(release("v2", 8080).status, 507);
+  EXPECT_EQ(request("POST", "/v2/tasks/delete", "{'ids': []}").status, 200);
+  EXPECT_EQ(apply("{'kind': 'app', 'id': '/new', 'fields': {'cmd': 'a'}}"),
+            507);
+  EXPECT_EQ(apply("{'kind': 'app', 'id': '/web', 'delete': true}"), 200);
+}
+
 TEST_F(VerdictTest, WrongPortFailsAndKeepsTheOldVersionThroughAFailover) {
   EXPECT_EQ(state(), "SUCCEEDED");
   ports["v2"] = 8080;
