@@ -238,9 +238,11 @@ void hide_private_values(google::protobuf::Message& message) {
 }
 
 status check_nothing_hidden(std::string_view json) {
+  static const auto labels = patterns_of("labels/*");
   std::string key;
   auto bad = visit_json_strings(json, [&](const json_string& found) {
-    if (found.value == hidden_value && key.empty() && is_private(found.path))
+    if (found.value == hidden_value && key.empty()
+        && (is_private(found.path) || ends_with_any(found.path, labels)))
       key = join_words({found.path.begin(), found.path.end()}, "/");
   });
   if (bad || key.empty())

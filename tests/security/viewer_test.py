@@ -307,6 +307,13 @@ class ViewerTest(ProjectsBase):
             for token, finds in (self.operator, True), (viewer, False):
                 _, text = self.http(self.root, "GET", path, token)
                 self.assertEqual(bool(re.search("huge|nightly", text)), finds)
+        for label, token, finds in (
+                ("backup.password==hush-label", self.operator, True),
+                ("backup.password==hush-label", viewer, False),
+                ("team==public-label", viewer, True)):
+            _, text = self.http(
+                self.root, "GET", f"/v2/apps?label={label}", token)
+            self.assertEqual(bool(json.loads(text)["apps"]), finds, label)
 
     def test_what_a_viewer_has_read_replaces_no_value(self):
         viewer, path = self.viewers[0], "/agora/definitions/shop/idle"

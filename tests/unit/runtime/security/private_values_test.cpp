@@ -42,6 +42,13 @@ TEST(PrivateValues, HidesOnlyTheLabelsOfAComposeService) {
             R"({"id":"b","labels":{"a":"y"}}])");
 }
 
+TEST(PrivateValues, RefusesACopyWhoseOnlyHiddenValueIsALabel) {
+  const std::string app = R"({"labels":{"a":"x","compose.project":"p"}})";
+  EXPECT_FALSE(check_nothing_hidden(app));
+  EXPECT_THAT(text_of(check_nothing_hidden(shown_of(app))),
+              HasSubstr("labels/a"));
+}
+
 TEST(PrivateValues, HidesWhatATaskRunsAndKeepsItsUser) {
   v1::TaskInfo task;
   ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(

@@ -47,8 +47,10 @@ function TaskUsage({task}: {task: Task}) {
 }
 
 function Details({task}: {task: Task}) {
-  const hasShell = usePermissions().operate && task.state === "TASK_RUNNING";
-  const tabs = ["logs", ...hasShell ? ["shell"] : [], "files", "timeline"];
+  const {operate} = usePermissions();
+  const hasShell = operate && task.state === "TASK_RUNNING";
+  const tabs = ["logs", ...hasShell ? ["shell"] : [],
+    ...operate ? ["files"] : [], "timeline"];
   const tab = currentTab(tabs);
   return <>
     <Card><Facts of={{

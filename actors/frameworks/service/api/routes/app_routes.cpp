@@ -29,6 +29,22 @@ json_value judged_app_view(const api_call& call, const service_entry& service,
   return view;
 }
 
+/// What a viewer's filter may test, so that it confirms no guess of a label.
+App as_searched_by_viewer(const App& app) {
+  v1::Labels labels;
+  for (const auto& entry : app.labels()) {
+    auto& label = *labels.add_labels();
+    label.set_key(entry.first);
+    label.set_value(entry.second);
+  }
+  hide_private_values(labels);
+  App shown;
+  shown.set_id(app.id());
+  for (const auto& label : labels.labels())
+    (*shown.mutable_labels())[label.key()] = label.value();
+  return shown;
+}
+
 /// `Entries` are those of a map of services.
 template <class Entries>
 http_response list_matching(const api_call& call, const Entries& entries,
@@ -41,6 +57,11 @@ http_response list_matching(const api_call& call, const Entries& entries,
                                 call.parameter("label"));
   if (!passes)
     return message_response(400, text_of(passes.error()));
+  if (!call.parameter("label").empty()
+      && !sees_private_values(call.request.principal))
+    *passes = [filter = std::move(*passes)](const App& app) {
+      return filter(as_searched_by_viewer(app));
+    };
   list_response list{"apps"};
   health_judge judge{call.view};
   for (const auto& [id, service] : entries)
