@@ -5,6 +5,8 @@
 #include "runtime/messaging/public_host.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/node/local_users.hpp"
+#include "runtime/process/user_lookup.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/work_directory.hpp"
 
@@ -46,8 +48,14 @@ status check_listen_host(const cluster_node_settings& settings,
 }
 
 status restrict_local_users(const cluster_node_settings& settings) {
-  return settings.insecure_listen ? status{}
-                                  : serve_only_users(settings.allowed_users);
+  if (settings.insecure_listen)
+    return {};
+  auto users = settings.allowed_users;
+  // The packages run the nodes of one machine under these accounts, and root.
+  for (const auto* account : {"agora", "agora-discovery"})
+    if (look_up_user(account))
+      users.emplace_back(account);
+  return serve_only_users(users);
 }
 
 int run_cluster_node(const cluster_node_settings& settings,
@@ -64,7 +72,9 @@ int run_cluster_node(const cluster_node_settings& settings,
       const auto& [host, asked_port] = settings.listens_at();
       if (auto err = check_listen_host(settings, host))
         return err;
-      if (auto err = restrict_local_users(settings))
+      // In a secure cluster, discovery may check tokens on a plain port.
+      auto checks_tokens = kind == "discovery" && uses_tls();
+      if (auto err = checks_tokens ? status{} : restrict_local_users(settings))
         return err;
       auto work_dir = make_work_directory(work_dir_of(settings, kind));
       if (!work_dir)

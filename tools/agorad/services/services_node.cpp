@@ -95,9 +95,13 @@ result<service::service_scope> scope_of(const services_node_settings& settings,
        std::to_string(settings.drain_timeout.count()) + "ms"};
   if (settings.common.insecure_listen)
     scope.tenant_command.emplace_back("--insecure-listen");
-  if (!uses_tls())
-    scope.allowed_users
-      = join_words(with_sudo_user(settings.common.allowed_users));
+  if (!uses_tls()) {
+    auto users = with_sudo_user(settings.common.allowed_users);
+    // A child may run as another user, and must still serve its parent.
+    if (::geteuid() != 0)
+      users.push_back(std::to_string(::geteuid()));
+    scope.allowed_users = join_words(users);
+  }
   return scope;
 }
 
