@@ -13,13 +13,6 @@
 
 namespace agora {
 
-namespace {
-
-/// What `restic backup` prints of a snapshot's id.
-constexpr size_t short_id_bytes = 8;
-
-} // namespace
-
 tagged_backup backup_of(const v1::VolumeWork& work) {
   tagged_backup made{{}, work.tenant(), work.app(), work.keep()};
   made.summary.set_instance(work.instance());
@@ -37,7 +30,7 @@ std::string lineage_key(const tagged_backup& backup) {
 }
 
 std::string tags_of(const tagged_backup& backup) {
-  auto tags = "agora=1,needs=seal," + lineage_key(backup) + ",form="
+  auto tags = "agora=1,run=" + backup.run + "," + lineage_key(backup) + ",form="
               + backup.summary.form() + ",keep=" + std::to_string(backup.keep);
   if (backup.summary.has_bytes())
     tags += ",bytes=" + std::to_string(backup.summary.bytes());
@@ -60,7 +53,7 @@ result<tagged_backups> read_snapshots(std::string_view json,
   std::multimap<std::chrono::milliseconds, tagged_backup> by_time;
   std::multimap<std::chrono::milliseconds, std::map<std::string, std::string>>
     trials;
-  // By the short id of each snapshot that needs a seal, or has one.
+  // Their ids, by the run that they seal.
   std::map<std::string, std::string> seals;
   for (const auto& snapshot : list->items()) {
     volume::Backup one;
@@ -82,8 +75,6 @@ result<tagged_backups> read_snapshots(std::string_view json,
       seals[tags["of"]] = tags["id"];
     if (tags["agora"] != "1" || !time)
       continue;
-    if (tags["needs"] == "seal")
-      seals.try_emplace(tags["id"].substr(0, short_id_bytes));
     one.set_id(tags["id"]);
     one.set_seconds(time->count() / 1000);
     one.set_instance(tags["instance"]);
@@ -99,18 +90,17 @@ result<tagged_backups> read_snapshots(std::string_view json,
       tags["bytes"] = to_json(bytes);
     if (tags.contains("bytes"))
       one.set_bytes(std::strtoull(tags["bytes"].c_str(), nullptr, 10));
-    by_time.insert({*time,
-                    {one, tags["tenant"], tags["app"],
-                     std::strtoull(tags["keep"].c_str(), nullptr, 10),
-                     std::strtoull(tags["least"].c_str(), nullptr, 10)}});
+    tagged_backup backup{one, tags["tenant"], tags["app"],
+                         std::strtoull(tags["keep"].c_str(), nullptr, 10),
+                         std::strtoull(tags["least"].c_str(), nullptr, 10)};
+    backup.run = tags["run"];
+    by_time.emplace(*time, std::move(backup));
   }
   tagged_backups all;
   unsealed.clear();
   for (auto& [time, backup] : by_time) {
-    auto seal = seals.find(backup.summary.id().substr(0, short_id_bytes));
-    if (seal != seals.end())
-      backup.seal = seal->second;
-    auto lacks_seal = seal != seals.end() && backup.seal.empty();
+    backup.seal = seals[backup.run];
+    auto lacks_seal = !backup.run.empty() && backup.seal.empty();
     (lacks_seal ? unsealed : all).push_back(std::move(backup));
   }
   for (auto& [time, tags] : trials)
@@ -129,8 +119,8 @@ std::string trial_tags(const std::string& backup, bool has_passed) {
          + ",result=" + (has_passed ? "passed" : "failed");
 }
 
-std::string seal_tags(const std::string& backup) {
-  return "agora=seal,of=" + backup.substr(0, short_id_bytes);
+std::string seal_tags(const tagged_backup& backup) {
+  return "agora=seal,of=" + backup.run;
 }
 
 status read_dump_sizes(std::string_view json, tagged_backups& all) {

@@ -27,6 +27,9 @@ struct tagged_backup {
   bool is_proven = false;
   /// The snapshot that says it is complete. An older release has made none.
   std::string seal = {};
+  /// A random word by which its seal names it. Its id would not do, since
+  /// `restic copy` and `restic tag` change that.
+  std::string run = {};
 };
 
 /// Oldest first.
@@ -52,8 +55,8 @@ std::string lineage_key(const tagged_backup& backup);
 /// would change its id, and need the repository to itself.
 std::string trial_tags(const std::string& backup, bool has_passed);
 
-/// The same for a seal. `backup` may be the start of an id.
-std::string seal_tags(const std::string& backup);
+/// The same for a seal.
+std::string seal_tags(const tagged_backup& backup);
 
 /// Sets the sizes of dumps from the output of `restic find --json`. Before
 /// 0.17, a snapshot does not have its size.

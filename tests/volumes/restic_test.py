@@ -96,6 +96,18 @@ class ResticTest(RunnerTest):
         self.assertEqual(self.snapshots(), [self.backups()[0]["id"]])
         self.assertEqual(len(self.snapshots("agora=seal")), 2)
 
+    def test_a_backup_outlasts_a_new_id_and_the_loss_of_its_seal(self):
+        self.work("BACKUP")
+        before = self.snapshots()
+        restic(self.path, "tag", "--no-lock=false", "--add=mine", *before)
+        tagged = self.snapshots()
+        self.assertNotEqual(tagged, before)
+        self.assertEqual([backup["id"] for backup in self.backups()], tagged)
+        restic(self.path, "forget", "--no-lock=false",
+               *self.snapshots("agora=seal"))
+        self.work("BACKUP")
+        self.assertIn(tagged[0], self.snapshots())
+
     def test_a_snapshot_whose_data_was_pruned_is_no_backup(self):
         data = os.urandom(1 << 20)
         (self.volume / "file").write_bytes(data)

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iostream>
+#include <random>
 #include <set>
 
 namespace agora {
@@ -54,9 +55,15 @@ status survey_volume(const fs::path& top, bool is_snapshot, uint64_t& bytes) {
 struct backup_writer : volume_job {
   /// Whether restic itself has failed to store the data.
   bool is_refused = false;
+  /// The ids of the snapshots that killed runs have left.
+  std::vector<std::string> leftovers = {};
 
   status run(tagged_backup own, tagged_backups all) {
     auto parent = join_lineage(own, all);
+    std::random_device entropy;
+    own.run
+      = std::to_string(std::uniform_int_distribution<uint64_t>{}(entropy));
+    find_leftovers(own, all);
     if (auto err = work.form() == VolumeWork::COMMAND
                      ? program.measure_dumps(all)
                      : status{})
@@ -71,7 +78,7 @@ struct backup_writer : volume_job {
     all.push_back(own);
     auto err = program.measure_dumps(all);
     if (!err)
-      err = remove_expired(with_leftovers(own, expired_backups(all)));
+      err = remove_expired(with_leftovers(expired_backups(all)));
     return err ? err : check_size(all.back());
   }
 
@@ -100,7 +107,7 @@ struct backup_writer : volume_job {
     const restic_call prune{{"prune", "--max-repack-size=0"}};
     if (program.measure_dumps(all) || program.run(prune))
       return false;
-    auto ids = with_leftovers(own, expired_backups(all));
+    auto ids = with_leftovers(expired_backups(all));
     return !ids.empty() && !forget(std::move(ids)) && !program.run(prune);
   }
 
@@ -168,7 +175,7 @@ struct backup_writer : volume_job {
     auto flaw
       = err && !has_only_missed_deleted_files(own) ? err : check_stored(id);
     if (!flaw)
-      return seal(id);
+      return seal(own);
     // If this fails, a later run removes the snapshot.
     static_cast<void>(forget({id}));
     return fail(errc::io_failed, "the backup is incomplete: " + text_of(flaw));
@@ -204,13 +211,14 @@ struct backup_writer : volume_job {
   }
 
   /// The one step that makes the snapshot a backup.
-  status seal(const std::string& id) {
+  status seal(const tagged_backup& own) {
     auto note = scratch / "seal";
     std::ofstream{note} << "complete\n";
-    auto err = program.run({{"backup", "--host=agora", "--stdin",
-                             "--stdin-filename=seal", "--tag=" + seal_tags(id)},
-                            lock_wait(),
-                            note});
+    auto err
+      = program.run({{"backup", "--host=agora", "--stdin",
+                      "--stdin-filename=seal", "--tag=" + seal_tags(own)},
+                     lock_wait(),
+                     note});
     is_refused = err && has_failed_to_save();
     return err;
   }
@@ -220,13 +228,24 @@ struct backup_writer : volume_job {
                                               : long_lock_wait;
   }
 
-  /// Adds what earlier runs have left unsealed. Those of one lineage run one at
-  /// a time, so none of them is still at work.
-  std::vector<std::string> with_leftovers(const tagged_backup& own,
-                                          std::vector<std::string> ids) const {
+  /// The runs of a lineage take turns, so none of them is still at work. An
+  /// unsealed snapshot that follows no backup stays: it may be a good one whose
+  /// seal a user's `restic forget` has removed.
+  void find_leftovers(const tagged_backup& own, const tagged_backups& all) {
+    auto key = lineage_key(own);
+    auto sealed = std::ranges::find_if(all, [&](const tagged_backup& backup) {
+      return !backup.seal.empty() && lineage_key(backup) == key;
+    });
+    if (sealed == all.end())
+      return;
     for (const auto& snapshot : program.unsealed)
-      if (lineage_key(snapshot) == lineage_key(own))
-        ids.push_back(snapshot.summary.id());
+      if (lineage_key(snapshot) == key
+          && snapshot.summary.seconds() >= sealed->summary.seconds())
+        leftovers.push_back(snapshot.summary.id());
+  }
+
+  std::vector<std::string> with_leftovers(std::vector<std::string> ids) const {
+    ids.insert(ids.end(), leftovers.begin(), leftovers.end());
     return ids;
   }
 
