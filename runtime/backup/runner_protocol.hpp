@@ -34,6 +34,8 @@ inline constexpr const char* log = "log";
 /// A link that appears when the command has ended. Its target says how.
 inline constexpr const char* end = "end";
 inline constexpr const char* success = "ok";
+/// Precedes the cause in `end` if another attempt would fail as well.
+inline constexpr const char* lasting_failure = "lasting: ";
 
 /// The first line in `log` if a failure within a pipe would go unnoticed.
 inline constexpr const char* no_pipefail = "agora: no shell here has pipefail";

@@ -59,10 +59,13 @@ status dump_stream::await_output() {
 }
 
 status dump_stream::await_copy() {
+  status err;
   while (end_.empty())
-    if (watch())
-      return fail(errc::io_failed, end_);
-  return {};
+    err = watch();
+  // A conflict is not retried. Each attempt would pause the app again.
+  if (std::string_view mark = runner::lasting_failure; end_.starts_with(mark))
+    return fail(errc::conflict, end_.substr(mark.size()));
+  return err ? fail(errc::io_failed, end_) : status{};
 }
 
 status dump_stream::store(restic& program, restic_call call) {

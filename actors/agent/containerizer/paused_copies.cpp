@@ -83,7 +83,11 @@ struct copy_tender {
   void finish(const status& err) const {
     // It becomes the target of a link.
     constexpr size_t cause_bytes = 1000;
-    tell_runner(files, err ? "cannot copy the volume: "
+    auto is_lasting
+      = err
+        && (code_of(err) == errc::timeout || code_of(err) == errc::store_full);
+    const std::string mark = is_lasting ? runner::lasting_failure : "";
+    tell_runner(files, err ? mark + "cannot copy the volume: "
                                + text_of(err).substr(0, cause_bytes)
                            : runner::success);
     copy->is_over = true;

@@ -286,6 +286,12 @@ void check_machine::finish_attempt(const check_key& key,
   auto& task = tasks_.at(key.first);
   auto& which = task.checks[key.second];
   abandon_attempt(task, which);
+  // A paused app cannot answer, and must not be killed for its own backup.
+  if (was_paused_since && !failure_of(which.definition, result).empty()
+      && was_paused_since(task.context.parent, which.began_at)) {
+    due_.set(key, now + first_early_retry);
+    return;
+  }
   auto is_extra = which.began_at < which.regular_at;
   auto passes = which.decides_health
                   ? failure_of(which.definition, result).empty()

@@ -5,6 +5,7 @@
 #include "actors/agent/health/network_probe.hpp"
 #include "runtime/base/deadline_queue.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -42,6 +43,9 @@ public:
   std::vector<check_output> take_outputs() {
     return std::exchange(outputs_, {});
   }
+
+  /// If set, says whether a backup has paused a container since that time.
+  std::function<bool(const container_id&, time_point)> was_paused_since;
 
 private:
   struct check {

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/health/health_checker_actor.hpp"
 
+#include "actors/container/pause_ends.hpp"
+
 #include <caf/send.hpp>
 
 #include <utility>
@@ -84,6 +86,8 @@ health_checker(checker_ptr self, const agent_actor& agent,
   self->state.agent = agent.address();
   self->state.containers = std::move(containers);
   self->state.probe = std::move(probe);
+  self->state.checks.was_paused_since
+    = std::bind_front(&pause_ends::is_after, &pause_ends::of_process());
   return {
     [self](const container_events& update) {
       for (const auto& event : update.events)

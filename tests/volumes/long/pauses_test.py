@@ -182,12 +182,19 @@ class DisksTest(PauseTest):
         self.assertIn("no room for a copy",
                       self.refused("volume", "backup", "/db"))
         self.await_no_copy()
+        # A planned run is not retried after this status.
+        self.assertRegex(self.agora("job", "runs", "/db/_backup", "-o", "json"),
+                         r'"exitCode": ?3')
         os.truncate(self.volume / "large", 0)
         self.assertBackupAgrees()
 
     def test_xfs_shares_blocks(self):
         self.fill_half("mkfs.xfs -q")
+        with open(self.volume / "large", "ab") as large:
+            large.write(b"end")
         self.assertBackupAgrees()
+        self.assertTrue(self.stored("/data/large")
+                        == ["x" * (150 << 20) + "end"])
         self.await_no_copy()
 
     def test_btrfs_takes_a_snapshot(self):

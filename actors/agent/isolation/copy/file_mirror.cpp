@@ -27,6 +27,16 @@ off_t next_data(const unique_fd& file, off_t from, off_t size) {
   return errno == ENXIO ? size : from;
 }
 
+/// Whether the file system now shares that part. A `size` of 0 is all the rest.
+bool clone_part(const unique_fd& from, const unique_fd& to, uint64_t at,
+                uint64_t size) {
+  const file_clone_range range{.src_fd = from.get(),
+                               .src_offset = at,
+                               .src_length = size,
+                               .dest_offset = at};
+  return ::ioctl(to.get(), FICLONERANGE, &range) == 0;
+}
+
 /// The result of `fill`, which works as listxattr or getxattr does.
 template <class Fill>
 std::string attribute_text(Fill fill) {
@@ -59,12 +69,22 @@ status mirror_content(const std::string& original,
     ::open(copy.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
   if (!to || ::ftruncate(to.get(), info.st_size) != 0)
     return path_failure("write", copy, errno);
-  if (::ioctl(to.get(), FICLONE, from.get()) == 0)
-    return {};
+  // In parts, because the original's writers wait for each one.
+  constexpr off_t clone_bytes = off_t{64} << 20;
+  off_t at = 0;
+  for (;; at += clone_bytes) {
+    auto is_last = info.st_size - at <= clone_bytes;
+    if (!clone_part(from, to, at, is_last ? 0 : clone_bytes))
+      break;
+    if (is_last)
+      return {};
+    if (auto err = progress(0, 0))
+      return err;
+  }
   constexpr off_t part_bytes = off_t{128} << 10;
   std::string wanted(std::min(part_bytes, info.st_size), '\0');
   auto present = wanted;
-  for (off_t at = 0;;) {
+  for (;;) {
     at = std::min(next_data(from, at, info.st_size),
                   next_data(to, at, info.st_size));
     auto size

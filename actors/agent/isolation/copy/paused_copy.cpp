@@ -5,6 +5,7 @@
 #include "actors/agent/isolation/backup_files.hpp"
 #include "actors/agent/isolation/copy/volume_mirror.hpp"
 #include "actors/agent/sandbox/worked_volumes.hpp"
+#include "actors/container/pause_ends.hpp"
 #include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/isolation/task_pause.hpp"
@@ -44,6 +45,8 @@ struct paused_copy final : volume_copy {
   cgroups groups;
   std::string guard_program;
   std::vector<volume_mirror> mirrors;
+  /// The passes have stopped shrinking, far above the limit of a pause.
+  bool is_hopeless = false;
 
   /// Repeats the copy for as long as that shortens the pause.
   status copy_live() override {
@@ -51,17 +54,25 @@ struct paused_copy final : volume_copy {
     constexpr uint64_t quick_bytes = uint64_t{16} << 20;
     uint64_t before = UINT64_MAX;
     for (int passes = 0; passes < passes_limit; ++passes) {
+      auto began = std::chrono::steady_clock::now();
       auto bytes = update({std::bind_front(&paused_copy::check_wanted, this)});
       if (!bytes)
         return with_other_forms(bytes.error());
-      if (*bytes <= quick_bytes || *bytes > std::exchange(before, *bytes) / 2)
+      if (*bytes <= quick_bytes)
         break;
+      if (*bytes > std::exchange(before, *bytes) / 2) {
+        is_hopeless
+          = std::chrono::steady_clock::now() - began > 3 * pause_limit;
+        break;
+      }
     }
     return {};
   }
 
   status copy_paused(const std::vector<writer>& writers) override {
     using std::chrono::steady_clock;
+    if (is_hopeless && !writers.empty())
+      return with_other_forms(fail(errc::timeout, "no pause would suffice"));
     // Two backups may pause the same app, and the first would end both pauses.
     // One that hangs on its disk must not hold up the others for good.
     static std::timed_mutex pausing;
@@ -75,11 +86,14 @@ struct paused_copy final : volume_copy {
                ? check_wanted()
                : fail(errc::timeout, "the pause is over");
     };
+    pause_ends::of_process().note(writers, deadline);
     auto err
       = run_while_paused(targets_of(writers), deadline, guard_program, [&] {
           auto bytes = update({check, std::chrono::system_clock::now()});
           return bytes ? status{} : bytes.error();
         });
+    pause_ends::of_process().note(writers,
+                                  std::min(deadline, steady_clock::now()));
     logfmt::info("containers paused for a backup runner={} containers={} ms={}",
                  runner.text(), writers.size(),
                  (steady_clock::now() - began) / std::chrono::milliseconds{1});

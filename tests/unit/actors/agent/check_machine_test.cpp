@@ -86,6 +86,18 @@ TEST_F(CheckMachineTest, ReportsTransitionsOnlyAndKillsAtTheLimit) {
   EXPECT_FALSE(machine.next_deadline());
 }
 
+TEST_F(CheckMachineTest, AFailureDuringABackupsPauseDoesNotCount) {
+  what.health_checks = {http_check(1, 1)};
+  machine.start(what, now);
+  EXPECT_EQ(run(2, {{1, 200}}), "H");
+  machine.was_paused_since = [end = now + 10s](const auto&, auto since) {
+    return since < end;
+  };
+  EXPECT_EQ(run(10, {}), "");
+  EXPECT_EQ(run(5, {{1, 200}}), "");
+  EXPECT_EQ(run(5, {}), "K");
+}
+
 TEST_F(CheckMachineTest, UnhealthyAfterHurriesButCountsOneFailureAnInterval) {
   auto& check = what.health_checks.emplace_back(http_check(1, 0));
   check.set_interval_seconds(30);
