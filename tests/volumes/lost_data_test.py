@@ -93,6 +93,8 @@ class LostMachineTest(DataTest):
         self.assertIn("under another app's id", said)
         self.agora("volume", "restore", "/db", "--backup", older, "--dry-run")
         self.lose_machine()
+        self.assertIn(newer,
+                      self.agora("volume", "restore", "--all", "--dry-run"))
         self.assertIn(newer, self.agora("volume", "restore", "--all"))
         self.await_rows("newer")
 

@@ -110,7 +110,8 @@ result<volume::Backup> search_backup(job_invocation& call,
   // An app that was renamed and renamed back has its last backups there.
   for (int i = all->backups_size() - 1; i >= 0; --i)
     if (const auto& backup = all->backups(i);
-        chosen && fits(backup) && backup.seconds() > chosen->seconds()
+        chosen && fits(backup) && !backup.is_suspect()
+        && backup.seconds() > chosen->seconds()
         && std::ranges::count(offered.backups(), backup.id(),
                               &volume::Backup::id)
              == 0)

@@ -298,6 +298,16 @@ struct site_restore {
     doubts[{user.role, user.name()}].clear();
   }
 
+  /// The app with the newer backup may yet bring the volume back, which a dry
+  /// run cannot see.
+  void leave_to_other_app(const waiting_user& user, const std::string& why) {
+    if (flags.app.dry_run)
+      std::cerr << "warning: "
+                << printable(user.name() + " is left out: " + why) << '\n';
+    else
+      doubts[{user.role, user.name()}] = why;
+  }
+
   void restore(const waiting_user& user) {
     auto [doubt, is_new]
       = doubts.try_emplace({user.role, user.name()}, "no app backs it up");
@@ -315,8 +325,7 @@ struct site_restore {
     for (const auto& job : *jobs)
       if (auto chosen = instance_restore{call, flags, job}.run();
           !chosen && code_of(chosen.error()) == errc::already_exists)
-        // The app with the newer backup may yet bring the volume back.
-        doubt->second = text_of(chosen.error());
+        leave_to_other_app(user, text_of(chosen.error()));
       else if (!chosen)
         give_up(user, text_of(chosen.error()));
       else if (chosen->has_id())
