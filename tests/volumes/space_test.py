@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Volumes and disks that fill up, and data that no volume keeps."""
 import json
+import pathlib
 import re
 import shutil
 import subprocess
+import tempfile
 
 from cluster import eventually, request
 from images import write_layout
@@ -27,7 +29,7 @@ class SpaceTest(VolumeTest):
         return [f"{one['subject']}: {one['problem']}. {one['remedy']}"
                 for one in found["findings"] if one["check"] == check]
 
-    def start_on_small_disk(self):
+    def start_on_small_disk(self, *flags):
         """One agent, whose disk has 100 MiB. Returns its directory."""
         self.start(agents=0)
         disk = self.cluster.directory / "agent1"
@@ -36,7 +38,7 @@ class SpaceTest(VolumeTest):
                         "tmpfs", disk], check=True)
         self.cluster.add_agent(
             "agent1", "--isolation=strict", "--disk-check-interval=100ms",
-            "--sandbox-disk-headroom=0.4", "--sandbox-age=1s")
+            "--sandbox-disk-headroom=0.4", "--sandbox-age=1s", *flags)
         self.addCleanup(subprocess.run, ["umount", "-l", disk])
         return disk
 
@@ -54,7 +56,8 @@ class SpaceTest(VolumeTest):
 
     def test_a_full_disk_stops_an_app_and_new_work_but_deletes_no_data(self):
         disk = self.start_on_small_disk()
-        self.deploy("/old", volumes={"data": 1}, **QUICK)
+        self.deploy("/old", volumes={"data": 3}, **QUICK)
+        (self.volumes("agent1")[0] / "rows").write_bytes(bytes(2 * MIB))
         self.agora("app", "destroy", "/old", "--wait")
         retained = eventually(lambda: self.volumes("agent1", ".retained"))
         self.deploy("/db", volumes={"data": 10}, **QUICK)
@@ -108,6 +111,26 @@ class SpaceTest(VolumeTest):
         self.assertEqual((self.volumes("agent1")[0] / "rows").read_text(),
                          "row")
         self.assertEqual(self.await_task("/quiet")["id"], task)
+
+    def test_a_full_disk_spares_an_images_data_and_needs_no_vain_purge(self):
+        place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        place.chmod(0o755)
+        disk = self.start_on_small_disk("--allowed-host-paths", place)
+        self.deploy("/old", volumes={"data": 1}, **QUICK)
+        (self.volumes("agent1")[0] / "rows").write_text("row")
+        self.agora("app", "destroy", "/old", "--wait")
+        eventually(lambda: self.volumes("agent1", ".retained"))
+        self.deploy("/db", image=write_layout(place, Volumes={"/db": {}}),
+                    cmd="exec sleep 600", **QUICK)
+        task = self.await_task("/db")["id"]
+        self.agora("exec", "/db", "--", "sh", "-c",
+                   "head -c 3000000 /dev/zero >/db/rows")
+        fill(disk, 85)
+        for _ in range(2):
+            self.await_collection()
+        self.assertEqual(self.await_task("/db")["id"], task)
+        self.deploy("/new", **QUICK)
+        self.await_task("/new")
 
     def test_a_volume_without_its_data_is_critical(self):
         self.start(agents=1)

@@ -132,27 +132,51 @@ bool is_past_headroom(double used, double headroom) {
   return used >= 1 - headroom + std::min(0.01, headroom / 10);
 }
 
+/// Freeing less than 1 % of a disk is worth neither a task nor a purge.
+/// @returns 0 if the disk's size is unknown.
+uint64_t notable_bytes(const std::filesystem::path& disk) {
+  std::error_code code;
+  auto space = std::filesystem::space(disk, code);
+  return code ? 0 : space.capacity / 100;
+}
+
+/// As of the scan before.
+uint64_t retained_bytes(const disk_scan& scan) {
+  uint64_t bytes = 0;
+  if (scan.leftovers)
+    for (const auto& [path, use] : *scan.leftovers)
+      bytes += use.has_retained() ? use.bytes() : 0;
+  return bytes;
+}
+
 disk_pressure read_pressure(sandbox_files& files,
-                            const std::filesystem::path& root,
-                            double headroom) {
+                            const std::filesystem::path& root, double headroom,
+                            uint64_t retained) {
   auto used = files.disk_used(root);
   if (!is_past_headroom(used, headroom))
     return disk_pressure::none;
-  return used >= 1 - headroom / 2 && !labelled_volumes(root).empty()
+  return used >= 1 - headroom / 2 && retained > notable_bytes(root)
            ? disk_pressure::needs_purge
            : disk_pressure::full;
 }
 
-/// See disk_scan::scratch_limit. Stopping a task that holds under 1 % of the
-/// disk would free nothing of note.
+/// See disk_scan::scratch_limit.
 uint64_t read_scratch_limit(sandbox_files& files,
                             const std::filesystem::path& sandboxes,
                             double headroom) {
-  if (!is_past_headroom(files.disk_used(sandboxes), headroom))
-    return 0;
-  std::error_code code;
-  auto space = std::filesystem::space(sandboxes, code);
-  return code ? 0 : space.capacity / 100;
+  return is_past_headroom(files.disk_used(sandboxes), headroom)
+           ? notable_bytes(sandboxes)
+           : 0;
+}
+
+/// A stop would delete what a task has written to a VOLUME of its image, so a
+/// full disk is no reason for one. A quota still needs the measurement.
+void spare_unkept_data(disk_scan& scan, disk_meter& meter) {
+  std::erase_if(scan.directories, [&](const scanned_directory& directory) {
+    return directory.volume.empty() && directory.limit == 0
+           && !directory.config->confinement.has_disk_role()
+           && !meter.unkept_paths(directory.container).empty();
+  });
 }
 
 status no_room_for_new_work() {
@@ -217,10 +241,12 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
      files = state.options.files, headroom = state.options.gc.disk_headroom](
       container_host& host) -> result<disk_scan> {
       auto scan = wanted;
-      set_pressure(scan, read_pressure(*files, root, headroom),
+      set_pressure(scan,
+                   read_pressure(*files, root, headroom, retained_bytes(scan)),
                    scan.places.disk.empty()
                      ? read_scratch_limit(*files, sandboxes, headroom)
                      : 0);
+      spare_unkept_data(scan, *host.meter());
       return host.meter()->measure(std::move(scan));
     },
     [self, link, begun = self->clock().now()](result<disk_scan> measured) {
