@@ -34,10 +34,11 @@ bool discards_volumes(const App& app) {
 
 bool minds_unkept_data(const service_entry& service) {
   const auto* spec = service.target();
-  // A pod has no key by which its data may go.
-  return spec != nullptr && !discards_volumes(spec->app())
-         && (spec->has_pod() ? keeps_data_of_image(service)
-                             : has_image(spec->app()));
+  // With a volume, `discardVolumes` may be left over from the release that has
+  // added it, and must not hide that its path is wrong.
+  return keeps_data_of_image(service)
+         || (spec != nullptr && !spec->has_pod() && has_image(spec->app())
+             && !discards_volumes(spec->app()));
 }
 
 void unkept_table::take(const v1::Usage& answer, timestamp now) {
@@ -62,6 +63,12 @@ unkept_table::paths_of(const std::string& id, const instance& which) const {
   return nullptr;
 }
 
+bool unkept_table::knows(const std::string& id, const instance& which) const {
+  return std::ranges::any_of(which.record.tasks(), [&](const auto& task) {
+    return by_task_.contains(task_id_of(id, task));
+  });
+}
+
 std::string unkept_table::problem_of(const service_entry& service) const {
   if (!minds_unkept_data(service))
     return {};
@@ -76,7 +83,7 @@ std::string unkept_table::problem_of(const service_entry& service) const {
 bool unkept_table::is_pending(const service_entry& service,
                               timestamp now) const {
   constexpr timestamp answer_timeout = 4'000;
-  if (!keeps_data_of_image(service) || !minds_unkept_data(service))
+  if (!keeps_data_of_image(service))
     return false;
   for (const auto& [id, one] : service.instances)
     for (const auto& task : one.record.tasks()) {

@@ -29,6 +29,9 @@ public:
   const std::vector<std::string>* paths_of(const std::string& id,
                                            const instance& which) const;
 
+  /// Whether an agent has reported on any of the instance's tasks.
+  bool knows(const std::string& id, const instance& which) const;
+
   /// "it writes to /data, ..."; empty if all is well.
   std::string problem_of(const service_entry& service) const;
 
@@ -37,7 +40,8 @@ public:
 
   static constexpr const char* remedy
     = "Copy the data out with `agora cp`, and mount a volume there. That "
-      "release, like any other, needs `discardVolumes: true`.";
+      "release, like any other, needs `discardVolumes: true`. Remove that key "
+      "afterwards.";
 
 private:
   struct reading {

@@ -2,29 +2,44 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/deployment/unkept_guard.hpp"
 
+#include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/codes.hpp"
 
+#include <algorithm>
+
 namespace agora::service {
-
-namespace {
-
-/// `agora up` changes the rules of an older project only if it is told to.
-bool takes_project_rules(const Spec* running, const App& app) {
-  return running != nullptr && !running->app().has_docker_rules()
-         && app.has_docker_rules() && app.labels().contains("compose.project");
-}
-
-} // namespace
 
 void unkept_guard::review(const service_entry& service) {
   if (!minds_unkept_data(service))
     return;
   auto config = service.target()->config();
-  auto& known = watched_.try_emplace(service.id, config).first->second;
-  if (std::exchange(known, config) != config)
+  auto [known, is_new] = watched_.try_emplace(service.id, watch{config, {}});
+  if (is_new && !service.instances.empty())
+    known->second.found_at = context_.now;
+  if (std::exchange(known->second.config, config) != config)
     usage_table{}.ask({&service.instances}, context_.commits);
+}
+
+bool unkept_guard::awaits_readings(
+  const service_entry& service, const std::vector<std::string>& stopped) const {
+  // Enough for a third round, in case the agent has yet to register.
+  constexpr timestamp answer_timeout = 15'000;
+  auto known = watched_.find(service.id);
+  const auto* release = service.target();
+  if (known == watched_.end() || release == nullptr || release->has_pod()
+      || discards_volumes(release->app()))
+    return false;
+  const auto& found_at = known->second.found_at;
+  return found_at && std::abs(context_.now - *found_at) < answer_timeout
+         && std::ranges::any_of(stopped, [&](const std::string& id) {
+              const auto& which = service.instances.at(id);
+              const auto* running = service.find_config(which.record.config());
+              return running != nullptr && has_image(running->app())
+                     && running->config() != release->config()
+                     && which.is_running() && !readings_.knows(id, which);
+            });
 }
 
 void unkept_guard::ask_if_due() {
@@ -95,14 +110,13 @@ std::string unkept_guard::objection_to(const service_entry& service,
     const auto& record = which.record;
     if (const auto* paths = readings_.paths_of(id, which);
         paths != nullptr && record.config() != release.config()
-        && which.is_running() && !record.stopping()
-        && !takes_project_rules(service.find_config(record.config()),
-                                release.app()))
+        && which.is_running() && !record.stopping())
       return "this release would discard what " + service.id
              + " has written to " + join_words(*paths, " and ")
              + ", a VOLUME of its image. If that data must stay, save it with "
                "`agora cp` and mount a volume there. Then set `discardVolumes: "
-               "true`, in Compose below `x-agora`";
+               "true`, in Compose below `x-agora`, and remove it after that "
+               "release";
   }
   return {};
 }

@@ -33,11 +33,23 @@ public:
   /// @pre prepare_change() has completed it.
   void check_change(const service_change& change, findings& found) const;
 
+  /// Whether a release must wait before it stops these instances. A new
+  /// scheduler knows nothing of their data until their agents answer.
+  bool awaits_readings(const service_entry& service,
+                       const std::vector<std::string>& stopped) const;
+
   const unkept_table& readings() const {
     return readings_;
   }
 
 private:
+  struct watch {
+    /// The service's configuration at its last review.
+    timestamp config = 0;
+    /// When the watch began, if instances were running by then.
+    std::optional<timestamp> found_at;
+  };
+
   /// Why `release` must not replace the service's instances; empty if it may.
   std::string objection_to(const service_entry& service,
                            const Spec& release) const;
@@ -46,8 +58,7 @@ private:
   deployment_handler& deployments_;
   unkept_table readings_;
   usage_table rounds_;
-  /// The configuration that each service had at its last review.
-  std::map<std::string, timestamp> watched_;
+  std::map<std::string, watch> watched_;
   timestamp due_at_ = 0;
 };
 

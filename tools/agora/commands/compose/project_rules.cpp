@@ -90,7 +90,7 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
       "this project runs without Docker's rules, so each restart loses what "
       "its services have written to their images' VOLUMEs and to binds with "
       "files. Save that with `agora cp`, and run `agora up --docker-rules`; "
-      "--docker-rules=false accepts the loss");
+      "--docker-rules=false keeps the old rules");
   if (wanted == true && deployed == false)
     print_site_messages("warning: ",
                         {"the restart for these rules is the last that "

@@ -101,6 +101,14 @@ TEST_F(DockerRulesTest, AReleaseIsRolledBackIfTheDataWasNotKnownYet) {
   EXPECT_NE(get("/v2/apps/web")["app"]["mem"].number(), 77);
 }
 
+TEST_F(DockerRulesTest, AProjectNeedsConsentToTakeTheRulesOverItsData) {
+  report_written(start_plain_image());
+  auto refused
+    = request("PATCH", "/v2/apps/web",
+              "{'dockerRules':true,'labels':{'compose.project':'shop'}}");
+  EXPECT_THAT(to_json(refused.body), testing::HasSubstr("written to /data"));
+}
+
 TEST_F(DockerRulesTest, ASuccessStaysEndedThroughAFailoverAndARelease) {
   put("/web", ruled("{'restart':'on-failure'}"));
   converge();
