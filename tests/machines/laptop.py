@@ -3,6 +3,7 @@
 """The user's program of the case `python`. It has a worker on each machine."""
 import os
 import pathlib
+import sys
 import time
 
 import dask.array
@@ -11,7 +12,8 @@ import distributed
 import agora
 
 MACHINES = 4
-WORKER = {"cpus": 0.2, "mem": "512MiB", "python": "/usr/bin/python3",
+WORKER = {"cpus": 0.2, "mem": "512MiB",
+          "python": os.path.realpath(sys.executable),
           "constraints": [["hostname", "UNIQUE"]]}
 DASK_WORKER = {**WORKER, "env": {"PYTHONPATH": "/srv/packages"}}
 

@@ -5,6 +5,7 @@
 Usage: report.py SECONDS, for which each day's first step runs.
 """
 import datetime
+import os
 import sys
 
 import agora
@@ -29,8 +30,8 @@ def main(seconds):
     lines = sorted(client.run(one["id"])["outputs"]["LINE"]
                    for one in client.runs("/report/write")
                    if one.get("backfill") == backfill)
-    with agora.Executor(2, cpus=0.1, mem=128, python="/usr/bin/python3",
-                        client=client) as pool:
+    with agora.Executor(2, cpus=0.1, mem=128, client=client,
+                        python=os.path.realpath(sys.executable)) as pool:
         assert list(pool.map(datetime.date.fromisoformat, lines)) == DAYS, lines
 
 
