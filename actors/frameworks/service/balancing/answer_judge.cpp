@@ -142,6 +142,10 @@ std::optional<answer_problem>
 answer_judge::page_problem_of(const std::string& id,
                               const instance& asked) const {
   using enum answer_problem::degree;
+  // A canary is judged by its share of the requests. Held back, it would get
+  // none, and would not be rolled back before its deadline.
+  if (service_.has_canary())
+    return std::nullopt;
   const auto* old = service_.old_spec();
   auto before = old != nullptr ? old->config()
                 : asked.record.awaits_answer()
