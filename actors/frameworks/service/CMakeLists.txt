@@ -60,7 +60,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           autoscale/autoscale_handler.cpp autoscale/load_estimate.cpp
           autoscale/scaling_planner.cpp autoscale/usage_table.cpp
           autoscale/idle_watch.cpp
-          autoscale/unkept_table.cpp deployment/unkept_guard.cpp
+          autoscale/unkept_table.cpp autoscale/unkept_guard.cpp
           deployment/autoscaled_count.cpp autoscale/growth_planner.cpp
           deployment/crash_watch.cpp deployment/drain_handler.cpp
           balancing/network_publisher.cpp preparation/backup_planner.cpp

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/service/autoscale/autoscale_handler.hpp"
+#include "actors/frameworks/service/autoscale/unkept_guard.hpp"
 #include "actors/frameworks/service/balancing/balancer_handler.hpp"
 #include "actors/frameworks/service/balancing/catalog_publisher.hpp"
 #include "actors/frameworks/service/balancing/claim_store.hpp"
@@ -16,7 +17,6 @@
 #include "actors/frameworks/service/deployment/pull_handler.hpp"
 #include "actors/frameworks/service/deployment/rollout_planner.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
-#include "actors/frameworks/service/deployment/unkept_guard.hpp"
 #include "actors/frameworks/service/placement/agent_directory.hpp"
 #include "actors/frameworks/service/placement/launch_queue.hpp"
 #include "actors/frameworks/service/preparation/preparation_handler.hpp"

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/service/deployment/unkept_guard.hpp"
+#include "actors/frameworks/service/autoscale/unkept_guard.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
