@@ -166,9 +166,11 @@ void simulated_discovery::run_probes() {
       best = std::min(best, processes_.connect(probe.address, port).what);
     auto is_prompt
       = best == probe_outcome::answered || best == probe_outcome::refused;
+    const uint32_t page_status
+      = best == probe_outcome::answered && !probe.request.empty() ? 200 : 0;
     sim_.after(is_prompt ? world::duration{} : probe.timeout,
-               [this, id = probe.id, best] {
-                 probed_.push_back({id, best});
+               [this, id = probe.id, best, page_status] {
+                 probed_.push_back({id, best, page_status});
                });
   }
 }
