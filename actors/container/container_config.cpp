@@ -8,6 +8,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/assigned_ports.hpp"
 #include "runtime/contract/built_images.hpp"
+#include "runtime/contract/own_schedulers.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/resources/tag_codec.hpp"
@@ -86,6 +87,10 @@ ranges host_ports_of(const v1::ExecutorInfo& executor,
 
 /// A task must not close any ports but its own.
 void add_assigned_ports(const v1::TaskInfo& task, container_config& config) {
+  // Its API asks for a token, as a node's does, and the admin tool connects
+  // there.
+  if (runs_own_scheduler(task.command()))
+    return;
   for (const auto& label : task.labels().labels())
     if (label.key() == assigned_ports_label)
       for (const auto& word : split_words(label.value(), ","))

@@ -263,3 +263,7 @@ class ExposureTest(unittest.TestCase):
         self.assertNotIn("7053", self.two.shell("ip rule"))
         await_equal(self, lambda: self.reached(self.one, self.two), set())
         self.await_reached(self.one, self.one)
+
+    def test_8_the_operator_reaches_a_tenant_from_outside_the_cluster(self):
+        self.site.agora("tenant", "create", "team")
+        self.site.insist("app", "list", tenant="team")
