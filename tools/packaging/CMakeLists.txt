@@ -73,9 +73,9 @@ set(CPACK_COMPONENT_SYSTEM_GROUP agora)
 set(CPACK_DEBIAN_AGORA_PACKAGE_NAME agora)
 set(CPACK_DEBIAN_AGORA_DESCRIPTION
   "Master, agent, service framework, discovery and the admin tool.")
-set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, tzdata")
+set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, nftables, tzdata")
 set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS
-  "conntrack, iproute2, logrotate, nftables, openssh-client, restic, rsync, wireguard-tools")
+  "conntrack, iproute2, logrotate, openssh-client, restic, rsync, wireguard-tools")
 set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
   "buildah, containernetworking-plugins, haproxy, iptables, lego, netavark, skopeo, umoci, wireguard-go")
 file(GLOB scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/*)
