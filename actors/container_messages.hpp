@@ -212,8 +212,6 @@ struct volumes_purge {
   /// Whether a volume that was retained at that time goes too. If null, all
   /// retained volumes stay.
   std::function<bool(std::chrono::system_clock::time_point)> is_expired = {};
-  /// The others go, oldest first, while the disk is at least this full.
-  double disk_limit = 1;
 };
 
 /// What is left for the fetcher once local files are copied: downloads and

@@ -25,7 +25,7 @@ inline constexpr state_size atomic_change_limit{45'000, size_t{5632} << 10};
 /// refuse ends the scheduler, so it refuses requests long before:
 ///
 ///   from 75 %   no new work; what reduces or rolls back work still passes
-///   from 90 %   no request but GET and DELETE, and no further runs of jobs
+///   from 90 %   only requests that read or free room, and no further runs
 ///   the rest    is for the results of what was accepted
 class state_budget {
 public:
