@@ -144,7 +144,9 @@ public:
       return plan.error();
     std::optional<user_ids> user;
     // Root's tasks must not get the group that their agent was started with.
-    if (!what.user.empty() || (::geteuid() == 0 && ::getegid() != 0)) {
+    static const bool root_in_other_group = ::geteuid() == 0
+                                            && ::getegid() != 0;
+    if (!what.user.empty() || root_in_other_group) {
       auto found = look_up_user(what.user);
       if (!found)
         return found.error();

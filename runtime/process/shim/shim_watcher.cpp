@@ -250,7 +250,7 @@ void shim_watcher::start(entry& target, launch_spec& spec) {
        {"LOGNAME", user->name},
        {"SHELL", user->shell.empty() ? "/bin/sh" : user->shell},
        {"USER", user->name}});
-  auto ids = ::geteuid() == 0 ? std::optional{*user} : std::nullopt;
+  auto ids = own_uid_ == 0 ? std::optional{*user} : std::nullopt;
   target.reuse_class = reuse_class_of(spec);
   auto spawned
     = find_shim(target, spec, encode_shim_spec(spec, options_.boot_id, ids));
@@ -288,8 +288,7 @@ result<user_ids> shim_watcher::resolve_user(const std::string& name) {
     auto found = look_up_user(name);
     // In a container, the agent's own user may have no account.
     if (!found && name.empty())
-      found
-        = user_ids{::geteuid(), ::getegid(), {}, std::to_string(::geteuid())};
+      found = user_ids{own_uid_, ::getegid(), {}, std::to_string(own_uid_)};
     if (!found)
       return std::move(found.error());
     if (users_.size() >= max_cached_users)
@@ -297,7 +296,7 @@ result<user_ids> shim_watcher::resolve_user(const std::string& name) {
     cached = users_.insert_or_assign(name, cached_user{std::move(*found), now})
                .first;
   }
-  if (::geteuid() == 0 || ::geteuid() == cached->second.ids.uid)
+  if (own_uid_ == 0 || own_uid_ == cached->second.ids.uid)
     return cached->second.ids;
   return fail(errc::permission_denied,
               "only an agent that runs as root can run tasks as user \"" + name

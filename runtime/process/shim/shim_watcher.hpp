@@ -11,6 +11,8 @@
 #include "runtime/process/user_lookup.hpp"
 
 #include <chrono>
+#include <unistd.h>
+
 #include <cstdint>
 #include <deque>
 #include <filesystem>
@@ -156,6 +158,7 @@ private:
   launcher::listener listener_;
   unique_fd epoll_;
   unique_fd wake_;
+  const uid_t own_uid_ = ::geteuid();
 
   std::mutex mutex_;
   bool stopping_ = false;
