@@ -20,6 +20,9 @@ inline constexpr const char* name_label = "agora/name";
 /// The task's service has a policy; see Member.is_closed.
 inline constexpr const char* closed_label = "agora/closed";
 
+/// The task reaches nothing outside its group; see Member.is_internal.
+inline constexpr const char* internal_label = "agora/internal";
+
 /// Bits a second in each direction, in decimal.
 inline constexpr const char* bandwidth_label = "agora/bandwidth";
 
