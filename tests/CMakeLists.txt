@@ -18,6 +18,7 @@ include(AgoraSuites)
 # Each folder below is one target.
 add_subdirectory(actor)
 add_subdirectory(admin_tool)
+add_subdirectory(agora-load)
 add_subdirectory(benchmark)
 add_subdirectory(compatibility)
 add_subdirectory(containers)

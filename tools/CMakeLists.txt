@@ -3,8 +3,8 @@
 # Each folder below is one target.
 add_subdirectory(agora)
 add_subdirectory(agora-fetch)
-add_subdirectory(agora-load)
 add_subdirectory(agora-postgres)
+add_subdirectory(agora-replay)
 add_subdirectory(agora-shim)
 add_subdirectory(agora-word-count)
 add_subdirectory(agora-word-count-executor)

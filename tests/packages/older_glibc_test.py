@@ -17,7 +17,7 @@ class OlderGlibcTest(unittest.TestCase):
         programs = pathlib.Path(os.environ["AGORA_BIN_DIR"])
         names = set().union(*(
             lower_glibc.newer_names(programs / name)
-            for name in ("agora", "agorad", "agora-fetch", "agora-load",
+            for name in ("agora", "agorad", "agora-fetch", "agora-replay",
                          "agora-postgres", "agora-word-count",
                          "agora-word-count-executor", "../lib/libmesos.so")))
         self.assertIn("fstat", names)

@@ -122,7 +122,7 @@ agora_library(tools/agora_commands
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
           agora::runtime_security_values
           agora::runtime_node agora::storage_inspection agora::storage_log
-          agora::tools_agora_load_replay agora::runtime_images
+          agora::tools_agora_replay agora::runtime_images
           agora::actors_frameworks_definition_obstacles
           agora::tools_agora_compose_translation
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto

@@ -58,7 +58,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         FILES_MATCHING PATTERN "*.proto")
 
 install(TARGETS ${libraries} EXPORT agoraTargets)
-set(programs agora agora-fetch agora-load agora-postgres agora-shim
+set(programs agora agora-fetch agora-postgres agora-replay agora-shim
              agora-word-count agora-word-count-executor agorad)
 install(TARGETS ${programs} COMPONENT programs)
 

@@ -16,6 +16,6 @@ if(AGORA_NGHTTP2_LIBRARY AND AGORA_NGHTTP2_INCLUDE)
     ${AGORA_NGHTTP2_INCLUDE})
   target_link_libraries(etcd_put_load PRIVATE
     agora::runtime_json agora::runtime_messaging agora::runtime_node
-    agora::tools_agora_load_model agora_compile_options
+    agora::tests_agora_load_model agora_compile_options
     ${AGORA_NGHTTP2_LIBRARY})
 endif()

@@ -10,7 +10,7 @@
 #include "runtime/messaging/address.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tests/benchmark/etcd/grpc_connection.hpp"
-#include "tools/agora-load/emulation/latency_histogram.hpp"
+#include "tests/agora-load/emulation/latency_histogram.hpp"
 
 #include "agora/load/load.pb.h"
 
