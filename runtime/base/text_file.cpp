@@ -2,11 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
 
+#include <utf8cpp/utf8.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
-#include <iconv.h>
 #include <memory>
 #include <system_error>
 
@@ -18,39 +19,29 @@ constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
 constexpr std::string_view no_break_space = "\xC2\xA0";
 constexpr size_t file_value_bytes_limit = size_t{1} << 20;
 
-result<std::string> from_utf16(std::string bytes) {
-  // Two bytes of UTF-16 take at most three in UTF-8.
-  std::string text(bytes.size() / 2 * 3, '\0');
-  auto* converter = ::iconv_open("UTF-8", "UTF-16");
-  if (reinterpret_cast<intptr_t>(converter) == -1)
-    return fail(errc::invalid_argument,
-                "this system cannot read UTF-16; save the file as UTF-8");
-  auto* from = bytes.data();
-  auto* to = text.data();
-  auto left = bytes.size();
-  auto room = text.size();
-  ::iconv(converter, &from, &left, &to, &room);
-  ::iconv_close(converter);
-  text.resize(text.size() - room);
-  if (left == 0)
-    return text;
-  return fail(errc::invalid_argument,
-              "line "
-                + std::to_string(std::count(text.begin(), text.end(), '\n') + 1)
-                + " is not valid UTF-16; save the file as UTF-8");
-}
-
-/// In quotes, a CR is an argument, as in tr -d '^M'.
-bool has_unquoted_cr(std::string_view line) {
-  for (size_t at = 0; at < line.size(); ++at) {
-    if (line[at] == '\r')
-      return true;
-    if (line[at] != '"' && line[at] != '\'')
-      continue;
-    if (auto end = line.find(line[at], at + 1); end != std::string_view::npos)
-      at = end;
+/// @param bytes They begin with a byte order mark.
+result<std::string> from_utf16(std::string_view bytes) {
+  const size_t low = bytes.starts_with('\xFF') ? 0 : 1;
+  std::u16string units;
+  for (size_t at = 2; at + 1 < bytes.size(); at += 2)
+    units += static_cast<char16_t>(static_cast<uint8_t>(bytes[at + low])
+                                   | static_cast<uint8_t>(bytes[at + 1 - low])
+                                       << 8U);
+  std::string text;
+  auto refusal = [&text] {
+    return fail(
+      errc::invalid_argument,
+      "line " + std::to_string(std::count(text.begin(), text.end(), '\n') + 1)
+        + " is not valid UTF-16; save the file as UTF-8");
+  };
+  try {
+    utf8::utf16to8(units.begin(), units.end(), std::back_inserter(text));
+  } catch (const utf8::exception&) {
+    return refusal();
   }
-  return false;
+  if (bytes.size() % 2 != 0)
+    return refusal();
+  return text;
 }
 
 result<std::string> with_lf_line_ends(std::string text) {
@@ -71,7 +62,7 @@ result<std::string> with_lf_line_ends(std::string text) {
     if (line.find('\0') != std::string_view::npos)
       problem = " has a zero byte: the file is binary, or UTF-16 without a "
                 "byte order mark; save it as UTF-8";
-    else if (has_unquoted_cr(trim_blanks(line)))
+    else if (trim_blanks(line).find('\r') != std::string_view::npos)
       problem = " has a carriage return (CR) inside, and other lines end with "
                 "LF; save the file with one kind of line end";
     if (problem != nullptr)
@@ -93,7 +84,7 @@ status unreadable_file(const std::string& path, int number) {
 result<std::string> decode_text(std::string_view bytes) {
   if (!bytes.starts_with("\xFF\xFE") && !bytes.starts_with("\xFE\xFF"))
     return with_lf_line_ends(std::string{bytes});
-  auto text = from_utf16(std::string{bytes});
+  auto text = from_utf16(bytes);
   if (!text)
     return text;
   return with_lf_line_ends(std::move(*text));

@@ -16,7 +16,7 @@ namespace agora {
 /// with a byte order mark, UTF-8 with or without one, CRLF or CR line ends, and
 /// a final Ctrl-Z. Other bytes pass unchanged.
 /// @returns errc::invalid_argument, naming the line, for a zero byte, malformed
-///          UTF-16, or a lone CR outside quotes where lines end with LF.
+///          UTF-16, or a lone CR where lines end with LF.
 result<std::string> decode_text(std::string_view bytes);
 
 /// Reads and decodes the file `path`, or standard input for "-".

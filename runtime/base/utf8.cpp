@@ -3,51 +3,13 @@
 #include "runtime/base/utf8.hpp"
 
 #include <spdlog/fmt/fmt.h>
+#include <utf8cpp/utf8.h>
 
-#include <cstddef>
 #include <cstdint>
 
 namespace agora {
 
 namespace {
-
-// The length of the well-formed sequence at the head of `text`, which is not
-// empty; 0 if there is none.
-size_t sequence_length(std::string_view text) {
-  auto at = [text](size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u;
-  };
-  auto continues = [at](size_t i, unsigned low = 0x80, unsigned high = 0xBF) {
-    return at(i) >= low && at(i) <= high;
-  };
-  auto lead = at(0);
-  if (lead < 0x80)
-    return 1;
-  if (lead >= 0xC2 && lead <= 0xDF)
-    return continues(1) ? 2 : 0;
-  if (lead >= 0xE0 && lead <= 0xEF) {
-    // Neither overlong nor a surrogate.
-    auto low = lead == 0xE0 ? 0xA0u : 0x80u;
-    auto high = lead == 0xED ? 0x9Fu : 0xBFu;
-    return continues(1, low, high) && continues(2) ? 3 : 0;
-  }
-  if (lead >= 0xF0 && lead <= 0xF4) {
-    // Neither overlong nor beyond U+10FFFF.
-    auto low = lead == 0xF0 ? 0x90u : 0x80u;
-    auto high = lead == 0xF4 ? 0x8Fu : 0xBFu;
-    return continues(1, low, high) && continues(2) && continues(3) ? 4 : 0;
-  }
-  return 0;
-}
-
-uint32_t code_point_of(std::string_view sequence) {
-  uint32_t point = static_cast<unsigned char>(sequence.front());
-  if (sequence.size() > 1)
-    point &= 0x7FU >> sequence.size();
-  for (auto byte : sequence.substr(1))
-    point = point << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
-  return point;
-}
 
 bool is_control_point(uint32_t point) {
   return point < 0x20 || (point >= 0x7F && point <= 0x9F)
@@ -69,49 +31,57 @@ std::string escape_of_point(uint32_t point) {
   }
 }
 
+/// Removes the well-formed beginning from `text`, and returns it.
+std::string_view take_well_formed(std::string_view& text) {
+  auto part = text.substr(0, utf8::find_invalid(text));
+  text.remove_prefix(part.size());
+  return part;
+}
+
 template <class Escape>
 std::string with_escapes(std::string_view text, Escape escape) {
   std::string shown;
   shown.reserve(text.size());
-  while (!text.empty()) {
-    auto sequence = text.substr(0, sequence_length(text));
-    if (sequence.empty())
-      shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(text[0]));
-    else if (auto point = code_point_of(sequence); is_control_point(point))
-      shown += escape(point);
-    else
-      shown += sequence;
-    text.remove_prefix(sequence.empty() ? 1 : sequence.size());
+  for (;; text.remove_prefix(1)) {
+    auto part = take_well_formed(text);
+    for (const auto* next = part.begin(); next != part.end();) {
+      const auto* begin = next;
+      if (auto point = utf8::unchecked::next(next); is_control_point(point))
+        shown += escape(point);
+      else
+        shown.append(begin, next);
+    }
+    if (text.empty())
+      return shown;
+    shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(text[0]));
   }
-  return shown;
 }
 
 } // namespace
 
 bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    auto length = sequence_length(text);
-    if (length == 0)
-      return false;
-    text.remove_prefix(length);
-  }
-  return true;
+  return utf8::is_valid(text);
 }
 
 std::string valid_utf8(std::string_view text) {
-  std::string valid;
-  valid.reserve(text.size());
+  // utf8::replace_invalid marks each sequence, but stored texts have a mark for
+  // each byte.
+  std::string valid{take_well_formed(text)};
   while (!text.empty()) {
-    auto length = sequence_length(text);
-    if (length > 0) {
-      valid += text.substr(0, length);
-      text.remove_prefix(length);
-    } else {
-      valid += "\xEF\xBF\xBD";
-      text.remove_prefix(1);
-    }
+    text.remove_prefix(1);
+    valid.append("\xEF\xBF\xBD").append(take_well_formed(text));
   }
   return valid;
+}
+
+bool begins_character(char byte) {
+  return !utf8::internal::is_trail(byte);
+}
+
+std::string_view cut_text(std::string_view text, size_t bytes) {
+  while (bytes > 0 && bytes < text.size() && !begins_character(text[bytes]))
+    --bytes;
+  return text.substr(0, bytes);
 }
 
 std::string printable(std::string_view text) {

@@ -17,6 +17,12 @@ bool is_utf8(std::string_view text);
 /// sequence.
 std::string valid_utf8(std::string_view text);
 
+/// False for the second and later bytes of a character.
+bool begins_character(char byte);
+
+/// The first `bytes` of `text`, or fewer, so that no character is cut in two.
+std::string_view cut_text(std::string_view text, size_t bytes);
+
 /// `text` as one line that cannot control a terminal or forge a log line.
 /// Control characters, line separators, bidirectional overrides and malformed
 /// bytes become escapes such as \n, \x1b and \u009b. Escaping twice changes

@@ -10,10 +10,6 @@ namespace agora {
 
 namespace {
 
-bool begins_character(char byte) {
-  return (static_cast<unsigned char>(byte) & 0xC0) != 0x80;
-}
-
 size_t line_start(std::string_view text, size_t offset) {
   return text.substr(0, offset).rfind('\n') + 1;
 }

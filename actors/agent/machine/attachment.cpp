@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/machine/attachment.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/contract/release.hpp"
 #include "runtime/validation/claimed_networks.hpp"
 #include "runtime/validation/network_options.hpp"
@@ -14,15 +15,6 @@
 namespace agora {
 
 namespace {
-
-/// The beginning of `text`, in at most `bytes`, of whole characters.
-std::string cut(const std::string& text, size_t bytes) {
-  if (text.size() <= bytes)
-    return text;
-  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xc0) == 0x80)
-    --bytes;
-  return text.substr(0, bytes);
-}
 
 /// What must be said of a task: within held_task::attach_bytes.
 void describe_task(const held_task& task, session::HeldTask& held) {
@@ -75,7 +67,8 @@ void add_held_tasks(const agent_books& books, session::AttachAgent& attach) {
     return true;
   };
   for (size_t at = 0; at < listed.size(); ++at) {
-    auto text = cut(listed[at]->latest.message(), held_message_bytes);
+    std::string text{
+      cut_text(listed[at]->latest.message(), held_message_bytes)};
     if (!text.empty() && fits(text.size()))
       attach.mutable_tasks(static_cast<int>(at))
         ->mutable_latest_status()

@@ -34,12 +34,8 @@ std::string numbered(const char* prefix, size_t index) {
 /// On one line, and no longer than `bytes`.
 std::string short_text(std::string text, size_t bytes) {
   text = valid_utf8(text.substr(0, bytes));
-  auto end = std::min(bytes, text.size());
   // What is put in the place of bytes that are no text is longer than they are.
-  while (end < text.size()
-         && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80)
-    --end;
-  text.resize(end);
+  text.resize(cut_text(text, bytes).size());
   std::replace(text.begin(), text.end(), '\n', ' ');
   return text;
 }

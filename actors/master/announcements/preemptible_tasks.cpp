@@ -3,6 +3,7 @@
 #include "actors/master/announcements/preemptible_tasks.hpp"
 
 #include "actors/master/tasks/task_kills.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 #include "runtime/validation/demand_limits.hpp"

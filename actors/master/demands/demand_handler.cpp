@@ -3,6 +3,7 @@
 #include "actors/master/demands/demand_handler.hpp"
 
 #include "actors/master/demands/demand_codec.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/validation/demand_limits.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "storage/cluster/access/id_ranges.hpp"

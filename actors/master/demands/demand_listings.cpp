@@ -8,6 +8,7 @@
 #include "actors/master/announcements/preemptible_tasks.hpp"
 #include "actors/master/demands/demand_codec.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/resources/lent_room.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/framework_roles.hpp"

@@ -5,6 +5,7 @@
 #include "actors/master/announcements/preemptible_tasks.hpp"
 #include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/task_kills.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/demand_limits.hpp"
 #include "runtime/validation/framework_roles.hpp"

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/offers/launch_terms.hpp"
 #include "actors/master/offers/offer_desk.hpp"
+#include "runtime/base/utf8.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 
 namespace agora {

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/tasks/task_kills.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/validation/demand_limits.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 #include "storage/cluster/rules/cluster_rules.hpp"

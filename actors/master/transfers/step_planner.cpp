@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/transfers/step_planner.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 #include "storage/cluster/transfers/transfer_rules.hpp"

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/utf8.hpp"
 #include "storage/cluster/apply/cluster_applier.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 #include "storage/cluster/format/state_keys.hpp"

@@ -9,6 +9,8 @@
 #include "storage/cluster/record_links.hpp"
 #include "storage/cluster/volume_backups.hpp"
 
+#include "runtime/base/utf8.hpp"
+
 #include <utility>
 
 // What happens to tasks and executors that exist.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/format/record_codec.hpp"
 
+#include "runtime/base/utf8.hpp"
 #include "storage/cluster/format/state_keys.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -260,14 +261,6 @@ result<role_config> role_from_stored(const cluster::RoleRecord& from) {
     return std::move(limits.error());
   return role_config{*weight, std::move(*guarantees), std::move(*limits),
                      from.is_for_scheduler()};
-}
-
-std::string_view cut_text(std::string_view text, size_t bytes) {
-  if (text.size() <= bytes)
-    return text;
-  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xc0) == 0x80)
-    --bytes;
-  return text.substr(0, bytes);
 }
 
 std::string compact_status(v1::TaskStatus what) {

@@ -59,9 +59,6 @@ cluster::RoleRecord to_stored(const std::string& role,
 /// @returns errc::invalid_resources, errc::invalid_argument.
 result<role_config> role_from_stored(const cluster::RoleRecord& from);
 
-/// The first `bytes` of a text, or less: no character of UTF-8 is cut in two.
-std::string_view cut_text(std::string_view text, size_t bytes);
-
 /// The newest status as a task keeps it: without what the task knows anyway.
 std::string compact_status(v1::TaskStatus what);
 

@@ -31,16 +31,7 @@ constexpr int summary_depth = 2;
 
 std::string shortened(std::string text, size_t columns) {
   text = printable(text);
-  if (text.size() <= columns)
-    return text;
-  text.resize(columns);
-  // Not in the middle of a character.
-  while (!text.empty()
-         && (static_cast<unsigned char>(text.back()) & 0xC0) == 0x80)
-    text.pop_back();
-  if (!text.empty() && (static_cast<unsigned char>(text.back()) & 0x80) != 0)
-    text.pop_back();
-  return text + "...";
+  return text.size() <= columns ? text : std::string{cut_text(text, columns)} + "...";
 }
 
 /// An id is a message with one text in it.

@@ -42,9 +42,7 @@ std::string painted(std::string_view text, tone what, bool colour) {
 
 size_t display_width(std::string_view text) {
   return static_cast<size_t>(
-    std::count_if(text.begin(), text.end(), [](char c) {
-      return (static_cast<unsigned char>(c) & 0xC0) != 0x80;
-    }));
+std::ranges::count_if(text, begins_character));
 }
 
 table::table(std::vector<table_column> columns) : columns_(std::move(columns)) {

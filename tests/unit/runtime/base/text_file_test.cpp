@@ -40,8 +40,18 @@ TEST(DecodeText, OtherEncodingsPassForTheirReaderToJudge) {
   EXPECT_EQ(decoded("# caf\xE9\n"), "# caf\xE9\n");
 }
 
-TEST(DecodeText, CarriageReturnInQuotesIsAnArgument) {
-  EXPECT_EQ(decoded("tr -d '\r' <a\n"), "tr -d '\r' <a\n");
+TEST(DecodeText, CarriageReturnInQuotesDoesNotSplitACommand) {
+  EXPECT_THAT(decoded("tr -d '\r' <a\n"), HasSubstr("has a carriage return"));
+}
+
+TEST(DecodeText, SurrogatesOfUtf16MustBePairs) {
+  EXPECT_EQ(decoded("\xFF\xFE\x3C\xD8\x84\xDF"), "\xF0\x9F\x8E\x84\n");
+  EXPECT_THAT(decoded("\xFF\xFE\n\0\x3C\xD8"s),
+              HasSubstr("line 2 is not valid UTF-16"));
+}
+
+TEST(ValidUtf8, ReplacesEachMalformedByte) {
+  EXPECT_EQ(valid_utf8("a\xE2\x82"), "a\uFFFD\uFFFD");
 }
 
 TEST(Printable, EscapesWhatControlsATerminalAndKeepsText) {
