@@ -8,5 +8,5 @@ agora_library(runtime/base
           check.cpp directories.cpp mesos_duration.cpp replace_file.cpp
           result.cpp text_file.cpp thread_pool.cpp utf8.cpp words.cpp
           spare_descriptors.cpp recent_log.cpp transient_monitor.cpp
-          human_amounts.cpp short_id.cpp
+          human_amounts.cpp read_file.cpp short_id.cpp
   DEPENDS CAF::core spdlog::spdlog)

@@ -2,14 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/text_file.hpp"
 
+#include "runtime/base/read_file.hpp"
+
 #include <utf8cpp/utf8.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
-#include <memory>
 #include <system_error>
+#include <unistd.h>
 
 namespace agora {
 
@@ -73,12 +74,6 @@ result<std::string> with_lf_line_ends(std::string text) {
   return clean;
 }
 
-status unreadable_file(const std::string& path, int number) {
-  return fail(number == ENOENT ? errc::not_found : errc::io_failed,
-              "cannot read " + path + ": "
-                + std::generic_category().message(number));
-}
-
 } // namespace
 
 result<std::string> decode_text(std::string_view bytes) {
@@ -92,22 +87,16 @@ result<std::string> decode_text(std::string_view bytes) {
 
 result<std::string> read_text_file(const std::string& path,
                                    size_t bytes_limit) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> opened{
-    path == "-" ? nullptr : std::fopen(path.c_str(), "re"), std::fclose};
-  auto* file = path == "-" ? stdin : opened.get();
-  if (file == nullptr)
-    return unreadable_file(path, errno);
-  std::string bytes;
-  std::array<char, 65536> buffer{};
-  while (auto count = std::fread(buffer.data(), 1, buffer.size(), file)) {
-    bytes.append(buffer.data(), count);
-    if (bytes.size() > bytes_limit)
-      return fail(errc::too_large, path + " is larger than "
-                                     + std::to_string(bytes_limit) + " bytes");
-  }
-  if (std::ferror(file) != 0)
-    return unreadable_file(path, errno);
-  auto text = decode_text(bytes);
+  auto file = path == "-" ? read_file(STDIN_FILENO, bytes_limit)
+                          : read_file(path, bytes_limit);
+  if (file.error == EFBIG)
+    return fail(errc::too_large, path + " is larger than "
+                                   + std::to_string(bytes_limit) + " bytes");
+  if (file.error != 0)
+    return fail(file.error == ENOENT ? errc::not_found : errc::io_failed,
+                "cannot read " + path + ": "
+                  + std::generic_category().message(file.error));
+  auto text = decode_text(file.bytes);
   if (!text)
     return fail(code_of(text.error()), path + ": " + text_of(text.error()));
   return text;

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/cgroup_files.hpp"
 
+#include "runtime/base/read_file.hpp"
 #include "runtime/process/proc_stat.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -35,14 +35,7 @@ void kill_members(const std::string& path) {
 
 std::string read_small_file(const std::string& path) {
   constexpr size_t bytes_limit = size_t{4} << 20;
-  const unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  std::string text;
-  std::array<char, 4096> part{};
-  for (ssize_t size = 0;
-       file && text.size() < bytes_limit
-       && (size = ::read(file.get(), part.data(), part.size())) > 0;)
-    text.append(part.data(), static_cast<size_t>(size));
-  return text;
+  return read_file(path, bytes_limit).bytes;
 }
 
 bool write_small_file(const std::string& path, std::string_view value) {

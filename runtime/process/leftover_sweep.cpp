@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/leftover_sweep.hpp"
 
+#include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/launcher.hpp"
 #include "runtime/process/shim/shim_protocol.hpp"
 #include "runtime/process/shim/shim_record.hpp"
@@ -22,24 +23,6 @@
 
 namespace agora {
 namespace {
-
-/// More than the kernel takes for arguments and environment by default; of a
-/// larger one the end goes unread.
-constexpr size_t max_environment_bytes = 2 * max_launch_bytes;
-
-std::string read_process_file(pid_t pid, const char* name) {
-  auto path = "/proc/" + std::to_string(pid) + "/" + name;
-  unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  std::string text;
-  char bytes[16384];
-  while (file && text.size() < max_environment_bytes) {
-    auto size = ::read(file.get(), bytes, sizeof(bytes));
-    if (size <= 0)
-      break;
-    text.append(bytes, static_cast<size_t>(size));
-  }
-  return text;
-}
 
 /// Kills the process that `seen` describes, and no other that may have got its
 /// pid since.
@@ -94,7 +77,7 @@ public:
     auto session = by_session_.find(process.session);
     if (session != by_session_.end())
       return session->second;
-    auto environment = read_process_file(process.pid, "environ");
+    auto environment = read_small_file("/proc/" + std::to_string(process.pid) + "/environ");
     auto key = by_key_.find(task_key_in(environment));
     return key == by_key_.end() ? nullptr : key->second;
   }
@@ -103,7 +86,7 @@ public:
   leftover_task* find_by_shim(const process_stat& process) const {
     if (process.session != process.pid)
       return nullptr;
-    auto words = read_process_file(process.pid, "cmdline");
+    auto words = read_small_file("/proc/" + std::to_string(process.pid) + "/cmdline");
     if (words.c_str() != shim::program_name
         || words.size() <= shim::program_name.size())
       return nullptr;

@@ -13,4 +13,7 @@ namespace agora {
 status errno_failure(int number, std::string_view what,
                      const std::string& path);
 
+/// All of a file of a journal or a database. Fails: as errno_failure.
+result<std::string> read_stored_file(const std::string& path);
+
 } // namespace agora

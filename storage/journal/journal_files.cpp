@@ -4,8 +4,6 @@
 
 #include "storage/journal/errno_failure.hpp"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -49,29 +47,6 @@ result<std::vector<uint64_t>> list(const std::string& directory) {
   return numbers;
 }
 
-result<std::string> read_all(const std::string& path) {
-  auto descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0)
-    return errno_failure(errno, "open", path);
-  struct stat about {};
-  auto error = ::fstat(descriptor, &about) == 0 ? 0 : errno;
-  std::string bytes(static_cast<size_t>(about.st_size), '\0');
-  size_t filled = 0;
-  while (error == 0 && filled < bytes.size()) {
-    auto got = ::read(descriptor, bytes.data() + filled, bytes.size() - filled);
-    if (got > 0)
-      filled += static_cast<size_t>(got);
-    else if (got == 0)
-      bytes.resize(filled);
-    else if (errno != EINTR)
-      error = errno;
-  }
-  ::close(descriptor);
-  if (error != 0)
-    return errno_failure(error, "read", path);
-  return bytes;
-}
-
 } // namespace
 
 std::string journal_file_path(const std::string& directory,
@@ -92,7 +67,7 @@ result<journal_files> journal_files::check(const std::string& directory) {
     if (!found.files_.empty() && first != found.files_.back().last_record + 1)
       return fail(errc::store_corrupt,
                   "what was written before " + path + " is missing");
-    auto bytes = read_all(path);
+    auto bytes = read_stored_file(path);
     if (!bytes)
       return bytes.error();
     journal_records records{*bytes, first};
@@ -117,7 +92,7 @@ status journal_files::visit(uint64_t after, const visitor& each) const {
   for (auto& one : files_) {
     if (one.last_record <= after)
       continue;
-    auto bytes = read_all(one.path);
+    auto bytes = read_stored_file(one.path);
     if (!bytes)
       return bytes.error();
     journal_records records{*bytes, one.first_record};

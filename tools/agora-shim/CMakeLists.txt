@@ -10,6 +10,7 @@ agora_program(agora-shim
           tenant_separation.cpp disk_covers.cpp container_hooks.cpp
           shim_reuse.cpp sandbox_directory.cpp task_process.cpp init_steps.cpp
           file_server.cpp stop_tracer.cpp
+          ${PROJECT_SOURCE_DIR}/runtime/base/read_file.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/files/file_tree.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/files/staged_tree.cpp
           ${PROJECT_SOURCE_DIR}/runtime/process/files/tree_stream.cpp

@@ -4,6 +4,7 @@
 
 #include "storage/journal/crc32c.hpp"
 #include "storage/journal/durable_directory.hpp"
+#include "storage/journal/errno_failure.hpp"
 #include "storage/store/recovery/damage_advice.hpp"
 #include "storage/store/recovery/wal_verifier.hpp"
 
@@ -32,7 +33,7 @@ struct sealed_file {
 };
 
 result<std::string> seal_file(const std::filesystem::path& path) {
-  auto bytes = read_database_file(path);
+  auto bytes = read_stored_file(path);
   if (!bytes)
     return bytes.error();
   return path.filename().string() + ':' + std::to_string(bytes->size()) + ':'
@@ -51,7 +52,7 @@ status broken_seal(const std::string& what) {
 result<size_t> check_sealed_file(const std::string& db_path,
                                  const sealed_file& file) {
   auto path = db_path + '/' + file.name;
-  auto bytes = read_database_file(path);
+  auto bytes = read_stored_file(path);
   if (!bytes)
     return code_of(bytes.error()) == errc::not_found
              ? broken_seal(path + " is missing")

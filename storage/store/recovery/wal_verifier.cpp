@@ -13,7 +13,6 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 #include <unistd.h>
 #include <vector>
@@ -95,7 +94,7 @@ verify_file(const fs::path& file, std::string_view bytes, bool may_be_torn) {
 
 /// @returns as last_flushed_sequence.
 result<std::optional<uint64_t>> verify_manifest(const std::string& path) {
-  auto bytes = read_database_file(path);
+  auto bytes = read_stored_file(path);
   if (!bytes)
     return std::move(bytes.error());
   if (auto checked = verify_file(path, *bytes, false); !checked)
@@ -105,22 +104,8 @@ result<std::optional<uint64_t>> verify_manifest(const std::string& path) {
 
 } // namespace
 
-result<std::string> read_database_file(const std::string& path) {
-  std::error_code error;
-  auto size = fs::file_size(path, error);
-  if (error)
-    return errno_failure(error.value(), "read", path);
-  std::ifstream in{path, std::ios::binary};
-  if (!in)
-    return errno_failure(errno, "open", path);
-  std::string bytes(size, '\0');
-  if (!in.read(bytes.data(), static_cast<std::streamsize>(size)))
-    return errno_failure(EIO, "read", path);
-  return bytes;
-}
-
 result<std::string> current_manifest(const std::string& db_path) {
-  auto line = read_database_file(db_path + "/CURRENT");
+  auto line = read_stored_file(db_path + "/CURRENT");
   if (!line && code_of(line.error()) != errc::not_found)
     return line;
   auto name = line ? line->substr(0, line->find('\n')) : "";
@@ -184,7 +169,7 @@ result<verified_logs> verify_logs(const std::string& db_path) {
   logs.newest_path = files.back();
   std::optional<uint64_t> first;
   for (auto& file : files) {
-    auto bytes = read_database_file(file);
+    auto bytes = read_stored_file(file);
     if (!bytes)
       return std::move(bytes.error());
     auto torn_at = verify_file(file, *bytes, file == files.back());

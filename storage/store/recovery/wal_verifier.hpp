@@ -50,9 +50,6 @@ private:
   bool padding_ = false;
 };
 
-/// Fails: as errno_failure.
-result<std::string> read_database_file(const std::string& path);
-
 /// The name of the manifest that the file CURRENT in `db_path` points to.
 /// @returns errc::store_corrupt if either is missing; or as errno_failure.
 result<std::string> current_manifest(const std::string& db_path);
