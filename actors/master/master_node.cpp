@@ -11,6 +11,9 @@
 #include "storage/history/history_directory.hpp"
 #include "storage/log/replicated_log.hpp"
 
+
+#include <spdlog/fmt/fmt.h>
+
 #include <memory>
 #include <random>
 #include <string>
@@ -23,12 +26,7 @@ namespace {
 /// Random: two clusters founded at the same moment must differ.
 std::string random_cluster_id() {
   std::random_device entropy;
-  std::string id;
-  constexpr std::string_view digits = "0123456789abcdef";
-  for (int i = 0; i < 4; ++i)
-    for (auto word = entropy(), nibble = 0u; nibble < 8; ++nibble, word >>= 4)
-      id += digits[word & 0xf];
-  return id;
+  return fmt::format("{:08x}{:08x}{:08x}{:08x}", entropy(), entropy(), entropy(), entropy());
 }
 
 /// A copy of a lone master's directory begins a branch of the log, as a

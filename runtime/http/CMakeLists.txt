@@ -21,7 +21,7 @@ agora_library(runtime/http_server
           http_server.cpp request_authentication.cpp request_guard.cpp
           response_compression.cpp route_pattern.cpp viewer_reply.cpp
   DEPENDS agora::runtime_http_client agora::runtime_security_values
-          agora::runtime_contract agora::runtime_metrics
+          agora::runtime_contract agora::runtime_json agora::runtime_metrics
           $<BUILD_INTERFACE:Boost::headers> spdlog::spdlog ZLIB::ZLIB)
 
 foreach(cold agora_runtime_http_client agora_runtime_http_server)

@@ -3,6 +3,7 @@
 #include "runtime/http/request_authentication.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/json/base64.hpp"
 #include "runtime/security/crypto.hpp"
 
 #include <algorithm>
@@ -17,7 +18,7 @@ result<http_credential> parse_authorization(std::string_view header) {
   auto value = trim_blanks(header.substr(split + 1));
   if (scheme == "bearer" || scheme == "token")
     return http_credential{std::string{value}};
-  auto pair = scheme == "basic" ? decode_base64_text(value).value_or("") : "";
+  auto pair = scheme == "basic" ? from_base64(value).value_or("") : "";
   auto colon = pair.rfind(':');
   if (colon == std::string::npos)
     return fail(errc::unauthenticated,

@@ -6,6 +6,8 @@
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/openssl_handles.hpp"
 
+#include <google/protobuf/stubs/strutil.h>
+
 #include <algorithm>
 
 namespace agora {
@@ -13,12 +15,8 @@ namespace agora {
 namespace {
 
 std::string encode_base64url(std::string_view bytes) {
-  std::string text((2 * bytes.size()) + 4, '\0');
-  text.resize(static_cast<size_t>(EVP_EncodeBlock(
-    buffer_of(text), bytes_of(bytes), static_cast<int>(bytes.size()))));
-  std::erase(text, '=');
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
+  std::string text;
+  google::protobuf::WebSafeBase64Escape({bytes.data(), bytes.size()}, &text);
   return text;
 }
 

@@ -7,6 +7,7 @@
 
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
+#include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
 
@@ -99,11 +100,8 @@ std::optional<std::string> siv_decrypt(std::string_view key,
 }
 
 std::string encode_hex(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes)
-    text.append({digits[byte >> 4], digits[byte & 15]});
-  return text;
+  const auto* first = bytes_of(bytes);
+  return fmt::format("{:02x}", fmt::join(first, first + bytes.size(), ""));
 }
 
 std::optional<std::string> decode_hex(std::string_view text) {
@@ -114,17 +112,6 @@ std::optional<std::string> decode_hex(std::string_view text) {
   for (size_t i = 0; i < text.size(); i += 2)
     bytes += static_cast<char>(OPENSSL_hexchar2int(text[i]) * 16
                                + OPENSSL_hexchar2int(text[i + 1]));
-  return bytes;
-}
-
-std::optional<std::string> decode_base64_text(std::string_view text) {
-  std::string bytes(text.size(), '\0');
-  auto size = EVP_DecodeBlock(buffer_of(bytes), bytes_of(text),
-                              static_cast<int>(text.size()));
-  auto padding = std::ranges::count(text, '=');
-  if (size < padding)
-    return std::nullopt;
-  bytes.resize(static_cast<size_t>(size - padding));
   return bytes;
 }
 

@@ -34,6 +34,5 @@ std::optional<std::string> siv_decrypt(std::string_view key,
 
 std::string encode_hex(std::string_view bytes);
 std::optional<std::string> decode_hex(std::string_view text);
-std::optional<std::string> decode_base64_text(std::string_view text);
 
 } // namespace agora

@@ -7,6 +7,7 @@
 #include "storage/journal/durable_directory.hpp"
 #include "storage/journal/errno_failure.hpp"
 
+#include <spdlog/fmt/fmt.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -36,11 +37,8 @@ constexpr std::string_view state_new = "new";
 constexpr std::string_view state_ready = "ready";
 constexpr size_t marker_bytes_limit = 4096;
 
-std::string hex(uint64_t number, size_t digits) {
-  std::string text(digits, '0');
-  for (size_t i = digits; i-- > 0; number >>= 4)
-    text[i] = "0123456789abcdef"[number & 0xf];
-  return text;
+std::string hex(uint32_t number) {
+  return fmt::format("{:08x}", number);
 }
 
 std::string without_slashes(std::string path) {
@@ -53,7 +51,7 @@ std::string random_uid() {
   std::random_device source;
   std::string uid;
   for (int i = 0; i < 4; ++i)
-    uid += hex(source(), 8);
+    uid += hex(source());
   return uid;
 }
 
@@ -257,7 +255,7 @@ status data_directory::read_marker(std::string_view text,
   if (!in
       || names != std::array<std::string, 4>{"kind", "uid", "state", "check"}
       || check_at == std::string_view::npos
-      || values[3] != hex(crc32c({text.substr(0, check_at)}), 8))
+      || values[3] != hex(crc32c({text.substr(0, check_at)})))
     return damaged();
   if (values[0] != kind)
     return fail(errc::store_foreign, path_
@@ -288,7 +286,7 @@ status data_directory::write_marker(std::string_view state) {
   std::ostringstream text;
   text << "format " << format << "\nkind " << identity_.kind << "\nuid "
        << identity_.uid << "\nstate " << state << "\n";
-  auto check = hex(crc32c({text.view()}), 8);
+  auto check = hex(crc32c({text.view()}));
   text << "check " << check << "\n";
   auto draft = path_ + "/" + std::string{marker_draft};
   auto file = path_ + "/" + std::string{marker_name};

@@ -4,6 +4,9 @@
 
 namespace agora::state_keys {
 
+#include <spdlog/fmt/fmt.h>
+
+
 namespace {
 
 std::string within(std::string_view space, const framework_id& id) {
@@ -17,9 +20,7 @@ std::string within(std::string_view space, const framework_id& id) {
 
 /// 16 digits, so that keys are in the order of numbers.
 void append_hex(std::string& key, uint64_t number) {
-  static constexpr char digits[] = "0123456789abcdef";
-  for (int shift = 60; shift >= 0; shift -= 4)
-    key += digits[(number >> shift) & 0xf];
+  fmt::format_to(std::back_inserter(key), "{:016x}", number);
 }
 
 } // namespace

@@ -9,6 +9,7 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
+#include <spdlog/fmt/fmt.h>
 
 #include <algorithm>
 #include <vector>
@@ -130,10 +131,7 @@ std::string newest_digest(const session::LogStatus& status) {
 } // namespace
 
 std::string digest_text(uint64_t digest) {
-  std::string text(16, '0');
-  for (auto i = text.size(); i-- > 0; digest >>= 4)
-    text[i] = "0123456789abcdef"[digest & 0xf];
-  return text;
+  return fmt::format("{:016x}", digest);
 }
 
 std::string view_of(const inspection::LogReport& logs,
