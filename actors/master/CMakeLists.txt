@@ -87,7 +87,7 @@ agora_library(actors/master_decisions
           agora::actors_doctor agora::https_proto agora::runtime_network
           agora::runtime_base agora::runtime_messaging agora::runtime_metrics
           agora::runtime_resources agora::runtime_validation
-          agora::runtime_security_values
+          agora::runtime_security_values agora::runtime_http_client
           agora::storage_cluster agora::storage_history agora::volume_proto)
 
 agora_library(actors/master ACTORS

@@ -7,32 +7,29 @@
 #include <curl/curl.h>
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 #include <memory>
 
 namespace agora {
 
 namespace {
 
+using curl_text = std::unique_ptr<char, void (*)(void*)>;
+using curl_url_ptr = std::unique_ptr<CURLU, void (*)(CURLU*)>;
+
 std::optional<std::string> percent_decode(std::string_view text,
                                           bool in_query) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      plain += in_query && text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    auto digits = text.substr(i + 1, 2);
-    unsigned byte = 0;
-    if (std::from_chars(digits.begin(), digits.end(), byte, 16).ptr
-          - digits.begin()
-        != 2)
-      return std::nullopt;
-    plain += static_cast<char>(byte);
-    i += 2;
-  }
-  return plain;
+  std::string coded{text};
+  if (in_query)
+    std::ranges::replace(coded, '+', ' ');
+  int size = 0;
+  const curl_text plain{curl_easy_unescape(nullptr, coded.c_str(),
+                                           static_cast<int>(coded.size()),
+                                           &size),
+                        curl_free};
+  // libcurl passes a malformed escape on. Each other one loses two bytes.
+  if (!plain || std::ssize(coded) - size != 2 * std::ranges::count(coded, '%'))
+    return std::nullopt;
+  return std::string(plain.get(), static_cast<size_t>(size));
 }
 
 std::string_view take_until(std::string_view& text, char separator) {
@@ -77,22 +74,37 @@ std::optional<http_target> parse_target(std::string_view target) {
 }
 
 std::string percent_encode(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string escaped;
-  for (auto c : text) {
-    auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) != 0
-        || std::string_view{"-._~/"}.find(c) != std::string_view::npos)
-      escaped += c;
-    else
-      escaped += {'%', digits[byte >> 4], digits[byte & 0xf]};
-  }
+  const std::string plain{text};
+  const curl_text coded{
+    curl_easy_escape(nullptr, plain.c_str(), static_cast<int>(plain.size())),
+    curl_free};
+  std::string escaped = coded ? coded.get() : "";
+  for (size_t at = 0; (at = escaped.find("%2F", at)) != std::string::npos;)
+    escaped.replace(at, 3, "/");
   return escaped;
 }
 
+url_origin origin_of_url(const std::string& text) {
+  const curl_url_ptr url{curl_url(), curl_url_cleanup};
+  auto part = [&url](CURLUPart which) {
+    char* value = nullptr;
+    curl_url_get(url.get(), which, &value, 0);
+    const curl_text owner{value, curl_free};
+    return std::string{owner ? value : ""};
+  };
+  if (curl_url_set(url.get(), CURLUPART_URL, text.c_str(),
+                   CURLU_NON_SUPPORT_SCHEME | CURLU_ALLOW_SPACE)
+      != CURLUE_OK)
+    return {};
+  auto port = part(CURLUPART_PORT);
+  return {.scheme = part(CURLUPART_SCHEME),
+          .authority = part(CURLUPART_HOST) + (port.empty() ? "" : ":" + port),
+          .has_user
+          = !(part(CURLUPART_USER) + part(CURLUPART_PASSWORD)).empty()};
+}
+
 bool is_http_url(const std::string& text) {
-  const std::unique_ptr<CURLU, void (*)(CURLU*)> url{curl_url(),
-                                                     curl_url_cleanup};
+  const curl_url_ptr url{curl_url(), curl_url_cleanup};
   return (text.starts_with("http://") || text.starts_with("https://"))
          && text.find('\0') == std::string::npos
          && curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0)

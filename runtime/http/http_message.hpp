@@ -59,6 +59,21 @@ std::optional<http_target> parse_target(std::string_view target);
 /// Escapes all but unreserved characters and '/'.
 std::string percent_encode(std::string_view text);
 
+/// The server that a URL names, as libcurl will see it when it connects.
+struct url_origin {
+  std::string scheme;
+  /// HOST or HOST:PORT.
+  std::string authority;
+  bool has_user = false;
+
+  std::string text() const {
+    return scheme.empty() ? "" : scheme + "://" + authority;
+  }
+};
+
+/// All parts are empty if `text` is no URL.
+url_origin origin_of_url(const std::string& text);
+
 /// Whether `text` is an http or https URL with a host.
 bool is_http_url(const std::string& text);
 

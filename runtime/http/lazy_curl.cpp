@@ -31,6 +31,13 @@ decltype(Function) load_from_curl(const char* name) {
   return reinterpret_cast<decltype(Function)>(address);
 }
 
+// The parameter of curl_url_get became const in libcurl 8.
+#if LIBCURL_VERSION_MAJOR >= 8
+using curl_url_argument = const CURLU*;
+#else
+using curl_url_argument = CURLU*;
+#endif
+
 } // namespace
 
 #define AGORA_CURL(name) load_from_curl<&(name)>(#name)
@@ -112,6 +119,24 @@ void curl_url_cleanup(CURLU* handle) {
 CURLUcode curl_url_set(CURLU* handle, CURLUPart what, const char* part,
                        unsigned flags) {
   return AGORA_CURL(curl_url_set)(handle, what, part, flags);
+}
+
+CURLUcode curl_url_get(curl_url_argument handle, CURLUPart what, char** part,
+                       unsigned flags) {
+  return AGORA_CURL(curl_url_get)(handle, what, part, flags);
+}
+
+char* curl_easy_escape(CURL* handle, const char* string, int length) {
+  return AGORA_CURL(curl_easy_escape)(handle, string, length);
+}
+
+char* curl_easy_unescape(CURL* handle, const char* string, int length,
+                         int* outlength) {
+  return AGORA_CURL(curl_easy_unescape)(handle, string, length, outlength);
+}
+
+void curl_free(void* p) {
+  AGORA_CURL(curl_free)(p);
 }
 
 // These signatures are libcurl's, and their enumerations are as wide as an int.

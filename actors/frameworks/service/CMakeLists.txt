@@ -74,7 +74,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           projects/release_handler.cpp projects/variable_table.cpp
           state/primary_role.cpp deployment/primary_handler.cpp
   DEPENDS agora::actors_frameworks_service_model agora::actors_frameworks_kit
-          agora::actors_frameworks_kit_placement)
+          agora::actors_frameworks_kit_placement agora::runtime_http_client)
 
 agora_library(actors/frameworks/service_api ACTORS
   SOURCES api/api_call.cpp api/service_api.cpp api/app_filter.cpp

@@ -10,6 +10,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/http/http_message.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "storage/cluster/access/channel_role.hpp"
 #include "storage/cluster/access/task_policies.hpp"
@@ -28,14 +29,8 @@ const cluster_key* key_of(const master_settings& settings) {
                             : settings.secrets_key.get();
 }
 
-/// SCHEME://HOST:PORT. The rest of a URL is its secret.
-std::string origin_of(const std::string& url) {
-  return url.substr(0, url.find_first_of("/?", url.find("://") + 3));
-}
-
 std::string authority_of(const std::string& url) {
-  auto origin = origin_of(url);
-  return ascii_lower(origin.substr(origin.rfind('/') + 1));
+  return ascii_lower(origin_of_url(url).authority);
 }
 
 /// Empty for a valid channel. It never quotes the URL.
@@ -51,9 +46,9 @@ std::string flaw_of(const Channel& one) {
     return "a channel has at most 8 KiB";
   if (!is_mail && one.format() != "webhook" && one.format() != "slack")
     return "give one of --webhook, --slack, and --mail with --smtp";
-  // With a user or an escape in it, libcurl might see another host than we do.
   if ((!one.url().starts_with(scheme + "://")
        && !one.url().starts_with(scheme + "s://"))
+      || origin_of_url(one.url()).has_user
       || !is_token(authority_of(one.url()), "._-:[]", 260)
       || printable(one.url()) != one.url())
     return "the URL must begin with " + scheme
@@ -173,7 +168,8 @@ status get_channels(const operator_call& call) {
     const auto* stored = context.state.access().find_secret(
       channel_role(one.tenant()), one.name());
     if (asked.action() != Request::POLL) {
-      one.set_url(origin_of(one.url()));
+      // The rest of a URL is its secret.
+      one.set_url(origin_of_url(one.url()).text());
       one.clear_password();
       one.mutable_progress()->clear_open();
       if (one.has_refusal())

@@ -76,11 +76,6 @@ result<std::string> read_authorization(const std::string& file) {
   return (line.starts_with("token=") ? "" : "token=") + std::string{line};
 }
 
-/// "https://host:port", without the path.
-std::string origin_of(const std::string& url) {
-  return url.substr(0, url.find('/', url.find("://") + 3));
-}
-
 /// Asks one server.
 class source_client {
 public:
@@ -190,14 +185,16 @@ private:
   status follow(std::string url) {
     auto scheme = base_.substr(0, base_.find('/'));
     if (url.starts_with('/'))
-      url.insert(0,
-                 url.starts_with("//") ? scheme : origin_of(request_.target));
+      url.insert(0, url.starts_with("//")
+                      ? scheme
+                      : origin_of_url(request_.target).text());
     if (!is_http_url(url))
       return failure(errc::malformed_message, "redirects to an invalid URL");
     if (!url.starts_with(scheme)
-        || (!source_.auth_file.empty() && origin_of(url) != origin_of(base_)))
+        || (!source_.auth_file.empty()
+            && origin_of_url(url).text() != origin_of_url(base_).text()))
       return failure(errc::permission_denied,
-                     "redirects to " + origin_of(url)
+                     "redirects to " + origin_of_url(url).text()
                        + "; if you trust that server, name it in "
                        + source_.flag);
     request_.target = std::move(url);

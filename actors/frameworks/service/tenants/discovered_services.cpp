@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/http/http_message.hpp"
 #include "runtime/messaging/address.hpp"
 
 #include <algorithm>
@@ -78,15 +79,13 @@ uint32_t port_like(const v1::Port& model, int index, const v1::Ports& among) {
 } // namespace
 
 std::optional<node_address> address_in(std::string_view url) {
-  auto scheme = url.find("://");
-  if (scheme == std::string_view::npos)
+  auto origin = origin_of_url(std::string{url});
+  if (origin.has_user)
     return std::nullopt;
-  auto authority = std::string{url.substr(scheme + 3)};
-  authority.resize(std::min(authority.size(), authority.find_first_of("/?#")));
-  auto address = parse_address(authority);
+  auto address = parse_address(origin.authority);
   if (!address)
-    address
-      = parse_address(authority + (url.starts_with("https") ? ":443" : ":80"));
+    address = parse_address(origin.authority
+                            + (origin.scheme == "https" ? ":443" : ":80"));
   return address ? std::optional{*address} : std::nullopt;
 }
 
