@@ -247,7 +247,7 @@ void discovery_api::read_requests(const http_target& target,
   auto answer = [log = requests, query, reply] {
     reply->send(json_answer(log->read(query)));
   };
-  if (!readers_.post(answer, share_owner(who.get())))
+  if (!readers_.post(answer, {.owner = share_owner(who.get())}))
     reply->send(refusal(503, "Too many clients read the access log"));
 }
 

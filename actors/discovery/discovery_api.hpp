@@ -5,8 +5,8 @@
 #include "actors/discovery/access_log.hpp"
 #include "actors/discovery/client_identity.hpp"
 #include "actors/discovery/discovery_machine.hpp"
-#include "runtime/base/thread_pool.hpp"
 #include "runtime/http/http_proxy.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 namespace agora::discovery {
 
@@ -53,7 +53,7 @@ private:
   std::vector<watch> watches_;
   http_proxy proxy_;
   client_identity identity_;
-  thread_pool readers_{1, 64};
+  job_lane readers_{"access log", {.waiting = 64, .grace = {}}};
 };
 
 } // namespace agora::discovery

@@ -6,7 +6,7 @@ agora_library(actors/mesos_protocol ACTORS
           node/node_metrics.cpp protocol/exchange.cpp protocol/legacy_json.cpp
           protocol/router.cpp protocol/streamed_answer.cpp protocol/v1_views.cpp
   DEPENDS agora::operator_proto agora::runtime_http_server agora::runtime_json
-          agora::runtime_metrics agora::storage_cluster)
+          agora::runtime_metrics agora::runtime_workers agora::storage_cluster)
 
 agora_library(actors/mesos_api ACTORS
   SOURCES agent/agent_api.cpp agent/agent_files.cpp agent/container_api.cpp

@@ -21,7 +21,8 @@ target_compile_options(agora_actors_testing_faults PRIVATE ${AGORA_COLD_CODE})
 agora_library(actors/testing_world ACTORS
   SOURCES network.cpp network_faults.cpp simulated_disk.cpp simulated_host.cpp
           world.cpp
-  DEPENDS agora::actors_session agora::runtime_process agora::storage_store)
+  DEPENDS agora::actors_session agora::runtime_process agora::runtime_workers
+          agora::storage_store)
 
 # What a test of a framework links, beside agora::framework.
 add_library(agora_testing INTERFACE)

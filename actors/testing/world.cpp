@@ -18,6 +18,7 @@ constexpr wall_time wall_start{std::chrono::seconds{1'750'000'000}};
 constexpr size_t steps_at_rest_limit = 2'000'000;
 
 constexpr std::chrono::milliseconds longest_stall{40};
+constexpr std::chrono::milliseconds longest_lane_job{50};
 
 } // namespace
 
@@ -34,6 +35,9 @@ world::world(uint64_t seed, double stall_chance)
   processes_.push_back({"nobody", true, false, 0, {}});
   scheduler_.clock().current_time += std::chrono::hours{1};
   start_ = now();
+  config_.start_job = [this](const auto& lane, std::function<void()> work) {
+    delay_lane_job(current_, lane, std::move(work));
+  };
 }
 
 wall_time world::wall_now() const {
@@ -104,6 +108,25 @@ bool world::stopped(process_number process) const {
 
 const std::string& world::name_of(process_number process) const {
   return processes_[process].name;
+}
+
+// -- the jobs of lanes --------------------------------------------------------
+
+void world::hang_lane(process_number process, const std::string& lane,
+                      duration how_long) {
+  processes_[process].hangs[lane] = now() + how_long;
+}
+
+void world::delay_lane_job(process_number process, const std::string& lane,
+                           std::function<void()> work) {
+  after(order_.between(duration{1}, longest_lane_job),
+        [this, process, lane, work = std::move(work)]() mutable {
+          if (!lives(process))
+            return;
+          if (stopped(process) || processes_[process].hangs[lane] > now())
+            return delay_lane_job(process, lane, std::move(work));
+          as(process, work);
+        });
 }
 
 // -- running ------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 #include "actors/testing/random_source.hpp"
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -90,6 +91,16 @@ public:
   bool stopped(process_number process) const;
   const std::string& name_of(process_number process) const;
 
+  // -- the jobs of lanes ------------------------------------------------------
+
+  // The work of run_job() happens in one step, after a seeded delay, as a part
+  // of the process that has posted it.
+
+  /// No job of the lanes with this name ends in `process` during `how_long`,
+  /// as if a disk or a server hung.
+  void hang_lane(process_number process, const std::string& lane,
+                 duration how_long);
+
   // -- running ----------------------------------------------------------------
 
   /// Called each time when nobody has anything left to do at the present time.
@@ -167,12 +178,16 @@ private:
     uint64_t steps = 0;
     /// Of a process that is stopped or dead: actors that have messages.
     std::vector<caf::resumable*> held;
+    /// When each lane that has hung works again.
+    std::map<std::string, time_point> hangs = {};
   };
 
-  struct config : caf::actor_system_config {
+  struct config : caf::actor_system_config, job_simulator {
     config();
   };
 
+  void delay_lane_job(process_number process, const std::string& lane,
+                      std::function<void()> work);
   bool run_job();
   bool advance(time_point until);
   process_number process_of(caf::actor_id actor) const;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/wall_clock.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <caf/actor_registry.hpp>
 #include <caf/actor_system.hpp>
@@ -13,8 +14,10 @@
 #include <caf/send.hpp>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <set>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -50,13 +53,24 @@ protected:
     caf::anon_send(whom, std::forward<Ts>(content)...);
   }
 
-  /// Delivers messages until every mailbox is empty; time stands still.
+  /// Delivers messages, and runs the jobs of run_job(), until none is left;
+  /// time stands still.
   void settle() {
-    for (size_t delivered = 0; scheduler_.try_run_once(); ++delivered)
+    for (size_t delivered = 0; scheduler_.try_run_once() || try_run_job(); ++delivered)
       if (delivered == settle_limit) {
         ADD_FAILURE() << "actors do not come to rest";
         return;
       }
+  }
+
+  /// No job of the lanes with this name runs until release_lane().
+  void hang_lane(const std::string& lane) {
+    hanging_lanes_.insert(lane);
+  }
+
+  /// Its jobs run in the next settle().
+  void release_lane(const std::string& lane) {
+    hanging_lanes_.erase(lane);
   }
 
   /// Settles, then moves both clocks. Each timeout that is due on the way
@@ -133,6 +147,8 @@ protected:
       caf::anon_send_exit(actor, caf::exit_reason::kill);
     spawned_.clear();
     settle();
+    hanging_lanes_.clear();
+    settle();
     // What the dead had asked for; ~actor_system would fire it all.
     scheduler_.clock().cancel_all();
     auto leaked = sys_.registry().running();
@@ -141,12 +157,32 @@ protected:
   }
 
 private:
-  struct config : caf::actor_system_config {
+  struct config : caf::actor_system_config, job_simulator {
     config() {
       set("scheduler.policy", caf::atom("testing"));
+      start_job = [this](const std::string& lane, std::function<void()> run) {
+        jobs.emplace_back(lane, std::move(run));
+      };
     }
+
+    /// With the names of their lanes.
+    std::vector<std::pair<std::string, std::function<void()>>> jobs;
   };
 
+  /// Runs the oldest job whose lane does not hang. False if there is none.
+  bool try_run_job() {
+    auto next = std::ranges::find_if(config_.jobs, [this](const auto& job) {
+      return !hanging_lanes_.contains(job.first);
+    });
+    if (next == config_.jobs.end())
+      return false;
+    auto run = std::move(next->second);
+    config_.jobs.erase(next);
+    run();
+    return true;
+  }
+
+  std::set<std::string> hanging_lanes_;
   config config_;
   caf::actor_system sys_{config_};
   std::vector<caf::actor> spawned_;

@@ -161,7 +161,7 @@ struct phase_performer {
   }
 
   /// The key orders the set-up of a group before its removal.
-  job_lane lane_for_files(const std::vector<resource_tag>& volumes) const {
+  lane_slot lane_for_files(const std::vector<resource_tag>& volumes) const {
     const auto& config = *which.what.config;
     auto lane = job_for_volumes(self, links_of(self, volumes)).lane(self);
     lane.key = config.group.empty() ? id.text() : config.group;

@@ -64,19 +64,22 @@ bool is_isolated(containerizer_ptr self, const held_container& which);
 std::vector<volume_link> links_of(containerizer_ptr self,
                                   const std::vector<resource_tag>& volumes);
 
-/// A place in the containerizer's job_lanes, which stands in for a thread_pool.
-struct job_lane {
-  job_lanes& lanes;
+/// A lane with the tags of a job, for on_thread().
+struct lane_slot {
+  job_lane& lanes;
+  /// Of the disks or the plugin that the job may hang on.
   std::string name;
   std::string key;
 
   bool post(std::function<void()> job) const {
-    return lanes.post(name, key, std::move(job));
+    return lanes.post(std::move(job), {.resource = "on " + name, .key = key});
   }
 };
 
 /// Runs `work()` on a thread of `pool`, and then `then(its result)` in the
-/// actor. The result must be constructible from an error.
+/// actor. The result must be constructible from an error. Unlike
+/// run_job(), it suits thousands of open jobs: CAF searches its list of open
+/// requests for each response.
 template <class Pool, class Work, class Then>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): `then` may be mutable.
 void on_thread(containerizer_ptr self, Pool&& pool, Work work, Then then) {

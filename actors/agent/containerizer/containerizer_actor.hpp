@@ -10,7 +10,7 @@
 #include "actors/container/container_host.hpp"
 #include "actors/container/container_machine.hpp"
 #include "actors/interfaces.hpp"
-#include "runtime/base/thread_pool.hpp"
+#include "runtime/workers/job_lane.hpp"
 #include "runtime/base/wall_clock.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -178,11 +178,11 @@ struct containerizer_state {
   /// For the host's blocking work. A container has one job at a time, so the
   /// agent's limit of tasks bounds each queue.
   static constexpr size_t jobs_limit = 1'000'000;
-  thread_pool quick_jobs{1, jobs_limit};
+  job_lane quick_jobs{"containers", {.waiting = jobs_limit, .grace = {}}};
   /// For all work that depends on a CNI plugin, or on a mount or path disk.
-  job_lanes lanes;
-  thread_pool slow_jobs{2, jobs_limit, 10};
-  thread_pool port_jobs{1, jobs_limit};
+  job_lane lanes{"disks and plugins", {.threads = 16, .waiting = 100'000}};
+  job_lane slow_jobs{"scans", {.threads = 2, .waiting = jobs_limit, .niceness = 10, .grace = {}}};
+  job_lane port_jobs{"ports", {.waiting = jobs_limit, .grace = {}}};
 };
 
 using containerizer_ptr

@@ -47,8 +47,9 @@ struct driver_lane {
 
   bool post(std::function<void()> job) const {
     if (state.options.has_threads)
-      return state.lanes.post("csi/" + driver, "csi/" + driver + "/" + subject,
-                              std::move(job));
+      return state.lanes.post(
+        std::move(job),
+        {.resource = "csi/" + driver, .key = "csi/" + driver + "/" + subject});
     job();
     return true;
   }

@@ -36,7 +36,7 @@ void watch_disk_wait(containerizer_ptr self,
 
 } // namespace
 
-job_lane disk_job::lane(containerizer_ptr self) const {
+lane_slot disk_job::lane(containerizer_ptr self) const {
   std::string name;
   for (const auto& link : disks)
     name += link.filename();

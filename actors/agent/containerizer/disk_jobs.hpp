@@ -13,10 +13,10 @@ struct disk_job {
   /// The disk_link of each disk that it touches. If there is none, the work is
   /// for the keepers.
   std::set<std::filesystem::path> disks;
-  /// See job_lanes.
+  /// See job_tags::key.
   std::string key;
 
-  job_lane lane(containerizer_ptr self) const;
+  lane_slot lane(containerizer_ptr self) const;
 };
 
 /// Its key is a volume, so that a removal cannot overtake a launch that was

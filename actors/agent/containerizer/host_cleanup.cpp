@@ -19,7 +19,7 @@ constexpr int clean_up_doublings = 8;
 } // namespace
 
 void clean_up_ended(containerizer_ptr self, const held_container& which,
-                    const job_lane& lane) {
+                    const lane_slot& lane) {
   const auto& id = which.what.container;
   on_host(
     self, lane,
@@ -51,7 +51,7 @@ void expire_kept_files(containerizer_ptr self) {
 void clean_up_stray(containerizer_ptr self, const container_id& id,
                     const std::string& networks, int failures) {
   on_host(
-    self, job_lane{self->state.lanes, "strays" + networks, id.text()},
+    self, lane_slot{self->state.lanes, "strays" + networks, id.text()},
     [id](container_host& host) {
       return host.clean_up(id);
     },

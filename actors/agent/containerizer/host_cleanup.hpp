@@ -21,7 +21,7 @@ void finish_clean_up(containerizer_ptr self, const container_id& id,
 
 /// The phase `cleaning` of a container.
 void clean_up_ended(containerizer_ptr self, const held_container& which,
-                    const job_lane& lane);
+                    const lane_slot& lane);
 
 /// See container_host.
 void expire_kept_files(containerizer_ptr self);

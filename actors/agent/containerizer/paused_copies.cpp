@@ -94,7 +94,7 @@ struct copy_tender {
   }
 
   /// With this key, the runner's files are removed only after a pass has ended.
-  job_lane lane() const {
+  lane_slot lane() const {
     return {self->state.lanes, "copy " + id.text(), id.text()};
   }
 };

@@ -19,10 +19,11 @@ std::map<std::string, std::string> disk_monitor::check() {
     auto answer = std::make_shared<std::promise<status>>();
     disk.answer = answer->get_future();
     disk.deadline = std::chrono::steady_clock::now() + answer_timeout;
-    probes_.post(link, link,
-                 [answer, work_dir = work_dir_, source = disk.source] {
-                   answer->set_value(claim_disk(work_dir, source));
-                 });
+    probes_.post(
+      [answer, work_dir = work_dir_, source = disk.source] {
+        answer->set_value(claim_disk(work_dir, source));
+      },
+      {.resource = link});
   }
   std::map<std::string, std::string> problems;
   for (auto& [link, disk] : disks_) {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/sandbox/job_lanes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <atomic>
 #include <future>
@@ -42,7 +42,8 @@ private:
   std::filesystem::path work_dir_;
   /// By disk_link.
   std::map<std::filesystem::path, watched_disk> disks_;
-  job_lanes probes_;
+  /// A disk has one probe at a time.
+  job_lane probes_{"disk probes", {.waiting = 100'000}};
 };
 
 } // namespace agora

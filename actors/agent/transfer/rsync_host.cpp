@@ -3,7 +3,6 @@
 #include "actors/agent/transfer/rsync_host.hpp"
 
 #include "actors/agent/sandbox/data_marks.hpp"
-#include "actors/agent/sandbox/job_lanes.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
 #include "actors/agent/transfer/transfer_worker.hpp"
 #include "runtime/base/logfmt.hpp"
@@ -12,6 +11,7 @@
 #include "runtime/messaging/node_network.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 namespace agora {
 
@@ -49,7 +49,7 @@ public:
   }
 
   void start(std::function<void()> wake) override {
-    std::unique_ptr<job_lanes> ended; // Joins its threads outside the lock.
+    std::unique_ptr<job_lane> ended; // Joins its threads outside the lock.
     ticker_ = {};
     const std::lock_guard lock{mutex_};
     wake_ = std::move(wake);
@@ -92,12 +92,13 @@ public:
             return is_over_ ? fail(errc::shutting_down, "cancelled") : status{};
           });
     // Each phase has a lane, so that no stopped app waits for a first pass.
-    lanes_->post(std::to_string(transfer.phase()), transfer.id(),
-                 [self = shared_from_this(), worker, job] {
-                   job->outcome = worker->run(*job);
-                   job->has_ended = true;
-                   self->wake();
-                 });
+    lanes_->post(
+      [self = shared_from_this(), worker, job] {
+        job->outcome = worker->run(*job);
+        job->has_ended = true;
+        self->wake();
+      },
+      {.resource = std::to_string(transfer.phase()), .key = transfer.id()});
   }
 
   void add_uses(volume::TransferReport& report) override {
@@ -136,13 +137,12 @@ public:
          volumes_in(open_[request.transfer()].order.transfer().from()))
       if (tag.volume()->id == request.volume())
         lanes_->post(
-          request.is_last() ? "serve last" : "serve",
-          "pass " + std::to_string(++passes_),
           [shared, request, path = volume_directory(work_dir_, tag)] {
             if (auto err = serve_pass(*shared, request, path))
               logfmt::info("volume served in part path={} reason={}",
                            path.string(), describe(err));
-          });
+          },
+          {.resource = request.is_last() ? "serve last" : "serve"});
   }
 
 private:
@@ -183,15 +183,15 @@ private:
           std::exchange(disk.is_outdated, false) || disk.due < clock::now()) {
         disk.due = clock::time_point::max();
         lanes_->post(
-          root, root,
-          std::bind_front(&rsync_host::survey, shared_from_this(), root));
+          std::bind_front(&rsync_host::survey, shared_from_this(), root),
+          {.resource = root, .key = root});
       }
     // In a lane of its own, because measuring may take minutes.
     for (auto& [root, disk] : disks_)
       if (!std::exchange(disk.is_counting, true))
         disk.is_counting = lanes_->post(
-          root / "census", root / "census",
-          std::bind_front(&rsync_host::count, shared_from_this(), root));
+          std::bind_front(&rsync_host::count, shared_from_this(), root),
+          {.resource = root / "census", .key = root / "census"});
     if (!std::exchange(has_ticked_, true) || !open_.empty())
       wake_(); // For the progress.
   }
@@ -264,10 +264,10 @@ private:
   std::function<void()> wake_;
   bool has_orders_ = false;
   bool has_ticked_ = false;
-  uint64_t passes_ = 0;
   std::map<std::string, open_transfer> open_;
   std::map<fs::path, surveyed_disk> disks_;
-  std::unique_ptr<job_lanes> lanes_ = std::make_unique<job_lanes>();
+  std::unique_ptr<job_lane> lanes_ = std::make_unique<job_lane>(
+    "transfers", lane_limits{.threads = 16, .waiting = 100'000});
   std::jthread ticker_;
 };
 

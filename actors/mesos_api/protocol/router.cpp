@@ -114,7 +114,7 @@ http_response router::run(lane where, exchange asked, route_handler handle) {
           if (asked.reply->is_open())
             finish(asked, handle(asked));
         },
-        owner))
+        {.owner = owner}))
     reply->send(text_response(503, "Too many requests are waiting"));
   return answered();
 }

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/mesos_api/protocol/exchange.hpp"
-#include "runtime/base/thread_pool.hpp"
 #include "runtime/http/route_table.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <vector>
 
@@ -74,14 +74,22 @@ private:
   /// Sorted by path.
   std::vector<route_entry> routes_;
   route_handler not_leader_;
-  thread_pool attached_{512, 64};
+  // Their jobs refer to the router, so they have no limit of grace.
+  job_lane attached_{"http attached",
+                     {.threads = 512, .waiting = 64, .grace = {}}};
   /// More than may wait for the identity provider at once.
-  thread_pool logins_{16, 128};
-  thread_pool logs_{128, queue_limit};
-  thread_pool downloads_{16, queue_limit, 10};
+  job_lane logins_{"http logins", {.threads = 16, .waiting = 128, .grace = {}}};
+  job_lane logs_{"http logs",
+                 {.threads = 128, .waiting = queue_limit, .grace = {}}};
+  job_lane downloads_{
+    "http downloads",
+    {.threads = 16, .waiting = queue_limit, .niceness = 10, .grace = {}}};
   /// Fewer than the snapshots that may wait for the log at once.
-  thread_pool bulk_{12, queue_limit, 10};
-  thread_pool quick_{4, queue_limit};
+  job_lane bulk_{
+    "http bulk",
+    {.threads = 12, .waiting = queue_limit, .niceness = 10, .grace = {}}};
+  job_lane quick_{"http quick",
+                  {.threads = 4, .waiting = queue_limit, .grace = {}}};
 };
 
 } // namespace agora::mesos

@@ -16,7 +16,7 @@ struct lending_state {
   /// The last report, serialized.
   std::string reported = {};
   /// Its own, so that no scan of a disk delays an eviction.
-  thread_pool jobs{1, 2};
+  job_lane jobs{"lending", {.waiting = 2, .grace = {}}};
 
   lending_state(double mem, std::chrono::nanoseconds window)
     : policy(mem, window) {

@@ -13,8 +13,8 @@ struct use_state {
   std::map<container_id, use_meter> meters;
   history::UseReport unsent;
   uint64_t rounds = 0;
-  /// Apart from the other pools, so that no launch waits for a reading.
-  thread_pool reader{1, 2};
+  /// Apart from the other lanes, so that no launch waits for a reading.
+  job_lane reader{"usage", {.waiting = 2, .grace = {}}};
 };
 
 namespace {
