@@ -49,7 +49,9 @@ void examine_backups(const session::VolumeList& list, const json_array& users,
     auto last_ms = one.backed_up_ns() / 1'000'000;
     auto last
       = last_ms == 0
-          ? "it has had none since it was created"
+          ? one.is_backup_unknown()
+              ? "it has had none since the cluster was restored"
+              : "it has had none since it was created"
           : "the last was "
               + rough_duration(std::chrono::milliseconds{now_ms - last_ms})
               + " ago";

@@ -254,6 +254,8 @@ status summarize_reservations(master_reader& reader, const exchange& /*asked*/,
     if (one.has_backed_up_ns())
       out.key("backed_up")
         .number(static_cast<double>(one.backed_up_ns()) / 1e9);
+    if (one.is_backup_unknown())
+      out.key("backup_unknown").boolean(true);
     out.end();
   }
   out.end();

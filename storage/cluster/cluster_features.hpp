@@ -79,7 +79,8 @@ inline constexpr cluster_feature
   volume_growth{23, "changes of volumes that are in use"},
   receipts{24, "idempotency keys"},
   projects{24, "tokens for a project"},
-  cluster_name{24, "names of a cluster"};
+  cluster_name{24, "names of a cluster"},
+  retained_backups{25, "records of the backups of retained volumes"};
 // clang-format on
 
 } // namespace feature

@@ -16,7 +16,8 @@ namespace agora {
 
 namespace {
 
-void add_lost_volumes(const agent_record& agent, session::Forecast& forecast) {
+void add_lost_volumes(const cluster_state& state, const agent_record& agent,
+                      session::Forecast& forecast) {
   for (const auto& tag : volumes_of(agent.total)) {
     auto& one = *forecast.add_lost_volumes();
     one.mutable_agent_id()->set_value(agent.id.text());
@@ -26,6 +27,8 @@ void add_lost_volumes(const agent_record& agent, session::Forecast& forecast) {
           .Get(0);
     if (auto last = last_backup_of(agent, tag); last > 0)
       one.set_backed_up_ns(last);
+    else if (is_backup_unknown(state, agent, tag))
+      one.set_is_backup_unknown(true);
   }
 }
 
@@ -78,7 +81,7 @@ session::Forecast forecast_maintenance(const cluster_state& state,
            : "; without --move-volumes, their tasks wait until it is "
              "reactivated"));
   if (change.drain().mark_gone())
-    add_lost_volumes(agent, forecast);
+    add_lost_volumes(state, agent, forecast);
   return forecast;
 }
 

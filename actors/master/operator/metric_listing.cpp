@@ -106,9 +106,11 @@ void tool_listings::metrics(session::MetricList& out) const {
           support
           && std::ranges::count(support->features(), backups_feature) == 0)
         ++without_restic;
-    backed_up += agent.backups.size();
-    for (const auto& one : agent.backups)
-      oldest_backup = std::min(oldest_backup, one.ended_ns());
+    for (const auto& backup : agent.backups)
+      if (!backup.has_retained_for()) {
+        ++backed_up;
+        oldest_backup = std::min(oldest_backup, backup.ended_ns());
+      }
     if (leading_ != nullptr)
       unusable_disks += leading_->agents.of(agent.id).disk_problems.size();
     withheld

@@ -80,7 +80,8 @@ session::ReservationList reservations_of(const agent_record& agent) {
   return list;
 }
 
-session::VolumeList volume_list_of(const agent_record& agent,
+session::VolumeList volume_list_of(const cluster_state& state,
+                                   const agent_record& agent,
                                    const master_context* leading) {
   session::VolumeList list;
   for (const auto& tag : volumes_of(agent.total)) {
@@ -90,6 +91,8 @@ session::VolumeList volume_list_of(const agent_record& agent,
     one.set_hostname(agent.hostname);
     if (auto last = last_backup_of(agent, tag); last > 0)
       one.set_backed_up_ns(last);
+    else if (is_backup_unknown(state, agent, tag))
+      one.set_is_backup_unknown(true);
     *one.mutable_resource() = resources_to_wire(volume).Get(0);
     for (auto& user : users_of(agent, volume))
       one.add_users(std::move(user));
@@ -120,7 +123,7 @@ void tool_listings::volumes(const session::GetReservations& query,
                             session::VolumeList& out) const {
   list_by_agent(state_, settings_, query, out,
                 [this](const agent_record& agent) {
-                  return volume_list_of(agent, leading_);
+                  return volume_list_of(state_, agent, leading_);
                 });
 }
 

@@ -140,6 +140,9 @@ status cluster_applier::apply_operations(const cluster::TasksAccepted& what) {
     *update.mutable_converted_resources()
       = resources_to_wire(step->converted, {.allocation_role = what.role()});
   }
+  for (const auto& request : requests)
+    if (request.has_owner() && state_.supports(feature::retained_backups))
+      follow_retention(place, request);
   out_.destroyed = std::move(requests);
   convert(place, done);
   for (const auto& update : finished) {

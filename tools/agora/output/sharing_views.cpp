@@ -137,7 +137,8 @@ std::string view_of(const session::VolumeList& list, const view_style& style) {
          : "-",
        one.has_backed_up_ns()
          ? human_age(one.backed_up_ns(), style.now_ns) + " ago"
-         : "never",
+       : one.is_backup_unknown() ? "unknown"
+                                 : "never",
        one.state().empty() ? "-" : one.state()});
   }
   return rows.render(style.colour);

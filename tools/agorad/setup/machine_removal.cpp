@@ -144,8 +144,9 @@ void name_lost_volumes(const session::Forecast& forecast) {
       "{}",
       facts.id, facts.app.empty() ? "" : "app " + facts.app + " in ",
       facts.role, one.hostname(), facts.size_mib,
-      one.has_backed_up_ns() ? doctor::rough_duration(age) + " ago"
-                             : "never")));
+      one.has_backed_up_ns()    ? doctor::rough_duration(age) + " ago"
+      : one.is_backup_unknown() ? "unknown"
+                                : "never")));
   }
   if (!forecast.lost_volumes().empty())
     say(lost_data_advice);

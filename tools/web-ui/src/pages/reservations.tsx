@@ -37,8 +37,14 @@ interface Volume {
 }
 
 export type Local = Place & Volume &
-  {size: number, disk: string, used_bytes?: number, backed_up?: number};
+  {size: number, disk: string, used_bytes?: number, backed_up?: number,
+    backup_unknown?: boolean};
 type External = Volume & {driver: string, bytes: number, hosts: string[]};
+
+export const lastBackupColumn: Column<Local> =
+  {name: "Last backup", width: 10, order: (one) => one.backed_up ?? 0,
+    cell: (one) => one.backed_up ? ago(one.backed_up)
+      : one.backup_unknown ? "unknown" : "never"};
 
 const stateColumns: Column<Volume>[] = [
   {name: "Used by", width: 12, text: (one) =>
@@ -54,8 +60,7 @@ const localColumns: Column<Local>[] = [...placeColumns,
   {name: "Data", width: 7, order: (one) => one.used_bytes ?? 0, cell: (one) =>
     one.used_bytes === undefined ? "–" : bytes(one.used_bytes)},
   {name: "Disk", width: 8, text: (one) => one.disk},
-  {name: "Last backup", width: 10, order: (one) => one.backed_up ?? 0,
-    cell: (one) => one.backed_up ? ago(one.backed_up) : "never"},
+  lastBackupColumn,
   ...stateColumns];
 
 const externalColumns: Column<External>[] = [

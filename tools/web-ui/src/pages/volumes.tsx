@@ -16,7 +16,8 @@ import {Table} from "../parts/table";
 import {Badge, Card, Filter, Heading, Loaded, OneLine, Warnings}
   from "../parts/widgets";
 import {link, parameter} from "../route";
-import {ExternalVolumes, type Local, useReservations} from "./reservations";
+import {ExternalVolumes, lastBackupColumn, type Local, useReservations}
+  from "./reservations";
 
 async function loadUsers(framework: string) {
   const {users} = await get<{
@@ -103,8 +104,7 @@ export function Volumes() {
         {name: "Data", width: 13, order: (one) => one.used_bytes ?? 0,
           cell: ({used_bytes: used, size}) => `${used === undefined ? "?"
             : bytes(used)} of ${amount("disk", size)}`},
-        {name: "Last backup", width: 10, order: (one) => one.backed_up ?? 0,
-          cell: (one) => one.backed_up ? ago(one.backed_up) : "never"},
+        lastBackupColumn,
         {name: "State", text: (one) =>
           [one.state, one.problem].filter(Boolean).join("; ") || "–"},
         {name: "", width: 16, cell: (one) => <span class="row">
