@@ -234,24 +234,64 @@ bool is_mounted_at(const Pod& pod, const std::string& name,
   return false;
 }
 
+bool has_mount(const Container& container, const std::string& name) {
+  return std::ranges::any_of(container.volume_mounts(), [&](const auto& mount) {
+    return mount.name() == name;
+  });
+}
+
+/// Whether the tasks of `inferred` allow that its volume `index` is the one
+/// that `pod` calls `name`. They say nothing of a volume that none of them
+/// mounts.
+bool may_be_volume(const Spec& inferred, int index, const Pod& pod,
+                   const std::string& name) {
+  for (const auto& running : inferred.pod().containers())
+    for (const auto& defined : pod.containers())
+      if (running.name() == defined.name()
+          && has_mount(running, std::to_string(index))
+          && !has_mount(defined, name))
+        return false;
+  const auto& known = volumes_defined_in(inferred);
+  auto path = index < known.size() ? known[index].container_path() : "";
+  return path.empty() || path == name || is_mounted_at(pod, name, path);
+}
+
 /// The tasks of a pod show where its volumes are mounted, but not their names.
 /// In another order, volumes of one size would get each other's data.
 void require_inferred_order(const Spec& before, const Spec& after,
                             findings& found) {
   const auto& known = volumes_defined_in(before);
   const auto& listed = volumes_defined_in(after);
-  if (!after.has_pod() || listed.size() < 2)
+  if (!after.has_pod() || known.empty() || listed.size() < 2)
     return;
-  for (int i = 0; i < std::min(known.size(), listed.size()); ++i) {
-    const auto& name = listed[i].container_path();
-    const auto& path = known[i].container_path();
-    found.require(path.empty() || path == name
-                    || is_mounted_at(after.pod(), name, path),
-                  volumes_field,
-                  "the volume that '" + after.app().id() + "' has mounted at "
-                    + path + " must be number " + std::to_string(i + 1)
-                    + " of its persistent volumes, until its lost definition "
-                      "is deployed");
+  auto fits = [&](int index, int position) {
+    return may_be_volume(before, index, after.pod(),
+                         listed[position].container_path());
+  };
+  auto fits_size = [&](int index, int position) {
+    return index >= known.size() || !known[index].has_persistent()
+           || listed[index].persistent().size()
+                == listed[position].persistent().size();
+  };
+  for (int i = 0; i < listed.size(); ++i) {
+    if (!fits(i, i))
+      found.require(false, volumes_field,
+                    "the volume that '" + after.app().id() + "' has mounted at "
+                      + known[i].container_path() + " must be number "
+                      + std::to_string(i + 1)
+                      + " of its persistent volumes, in the same containers, "
+                        "until its lost definition "
+                        "is deployed");
+    else
+      for (int j = 0; j < i; ++j)
+        found.require(
+          !(fits(i, j) && fits(j, i) && fits_size(i, j) && fits_size(j, i)),
+          volumes_field,
+          "the tasks of '" + after.app().id()
+            + "' do not show which data is that of "
+            + listed[j].container_path() + ", and which that of "
+            + listed[i].container_path()
+            + "; copy the files from its agent, and deploy a new pod");
   }
 }
 

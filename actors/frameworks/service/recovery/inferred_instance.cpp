@@ -12,6 +12,7 @@
 #include "runtime/contract/assigned_ports.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
+#include "runtime/resources/tag_codec.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -73,6 +74,27 @@ void infer_ports(const v1::TaskInfo& task, const task_variables& env,
   }
 }
 
+int index_of_volume(const std::string& id) {
+  return number_in<uint8_t>(id.substr(id.rfind('.') + 1));
+}
+
+/// Tells apart the volumes that two containers mount at one path. Their names
+/// are lost, so their indexes stand in.
+void infer_mounts(const v1::TaskInfo& task, Container& container, Pod& pod) {
+  for (const auto& tag : volumes_in(task.resources())) {
+    auto name = std::to_string(index_of_volume(tag.volume()->id));
+    auto& mount = *container.add_volume_mounts();
+    mount.set_name(name);
+    mount.set_mount_path(tag.volume()->container_path);
+    if (std::ranges::count(pod.volumes(), name, &Pod::Volume::name) > 0)
+      continue;
+    auto& volume = *pod.add_volumes();
+    volume.set_name(name);
+    volume.mutable_persistent()->set_size(
+      static_cast<uint32_t>(tag.volume()->size.milli() / 1000));
+  }
+}
+
 Spec infer_spec(const bare_instance& tasks, const task_variables& env) {
   constexpr std::string_view label_prefix = "MARATHON_APP_LABEL_";
   Spec spec;
@@ -97,6 +119,7 @@ Spec infer_spec(const bare_instance& tasks, const task_variables& env) {
     container.set_name(name_of(one).task);
     for (const auto& port : one.task().discovery().ports().ports())
       container.add_endpoints()->set_name(port.name());
+    infer_mounts(one.task(), container, *spec.mutable_pod());
   }
   return spec;
 }
@@ -131,7 +154,7 @@ void infer_reservation(const bare_instance& tasks, RecoveryData& data) {
     });
   for (const auto& tag : volumes_of(reserved)) {
     const auto& volume = *tag.volume();
-    int index = number_in<uint8_t>(volume.id.substr(volume.id.rfind('.') + 1));
+    int index = index_of_volume(volume.id);
     while (volumes.size() <= index)
       volumes.Add();
     volumes[index].set_container_path(volume.container_path);
