@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/state/primary_role.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/contract/codes.hpp"
+#include "runtime/contract/owned_objects.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -44,6 +45,14 @@ bool has_lost_data(const service_table& table, const service_entry& service) {
                              [&](const std::string& id) {
                                return table.reservations.at(id).awaits_data();
                              });
+}
+
+std::string remedy_for_loss(const App& app) {
+  if (app.has_backup())
+    return "run `agora volume restore " + app.id() + "`";
+  return app.labels().contains(owner_label)
+           ? restore_by_owner(app.labels().at(owner_label), app.id())
+           : "run `agora volume forget " + app.id() + "`";
 }
 
 /// Another attempt would fail in the same way, whatever else starts meanwhile.
@@ -154,14 +163,11 @@ kit::health health_judge::health_of(const service_entry& service) {
   if (auto peer = awaited_start(table, service); !peer.empty())
     return {deploying, restarts, "it waits for " + peer + " to start"};
   if (is_crashing(service, *spec))
-    return {
-      crashing, restarts,
-      has_lost_data(table, service)
-        ? "its data was lost with its agent; run `agora volume "
-            + std::string{spec->app().has_backup() ? "restore " : "forget "}
-            + service.id + "`"
-        : crash_reason(service),
-      false, crash_code(table, service)};
+    return {crashing, restarts,
+            has_lost_data(table, service) ? "its data was lost with its agent; "
+                                              + remedy_for_loss(spec->app())
+                                          : crash_reason(service),
+            false, crash_code(table, service)};
   if (auto why = primary_problem(service);
       !why.empty() && !claimants_of(service).empty())
     return {failing, restarts, why};

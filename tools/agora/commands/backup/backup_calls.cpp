@@ -3,6 +3,7 @@
 #include "tools/agora/commands/backup/backup_calls.hpp"
 
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "tools/agora/commands/inspect_commands.hpp"
 #include "tools/agora/output/human.hpp"
@@ -30,9 +31,13 @@ result<json_array> find_backup_jobs(job_invocation& call) {
   auto app = call.api.get("/v2/apps" + id + "?embed=agora");
   if (!app)
     return app.error();
-  if ((*app)["app"]["backup"].is_null())
+  if (const auto& owner = (*app)["app"]["labels"][owner_label];
+      (*app)["app"]["backup"].is_null())
     return fail(errc::conflict,
-                id + " has no key `backup`, which names its repository");
+                id + " has no key `backup`"
+                  + (owner.is_null() ? ", which names its repository"
+                                     : ". If its data is lost, "
+                                         + restore_by_owner(owner.text(), id)));
   for (auto end = clock::now() + call.tool.timeout; clock::now() < end;
        std::this_thread::sleep_for(std::chrono::milliseconds{100})) {
     auto page = call.api.get_pages(

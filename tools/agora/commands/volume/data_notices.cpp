@@ -5,6 +5,7 @@
 #include "actors/doctor/volume_facts.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/lookup.hpp"
@@ -45,7 +46,8 @@ std::string data_table(const session::VolumeList& list, int64_t now_ns) {
   for (const auto& one : list.volumes()) {
     const volume_facts facts{one};
     // It has no role if only its scheduler has listed it.
-    const auto* no_backup = facts.role.empty() ? "unknown" : "never";
+    const auto* no_backup
+      = facts.role.empty() || one.is_backup_unknown() ? "unknown" : "never";
     rows.add(
       {apps_on(one, facts),
        facts.name.empty() ? one.resource().disk().volume().container_path()
@@ -80,6 +82,8 @@ struct loss_forecast {
   session::FrameworkList frameworks;
   /// Their schedulers may have been on that very machine.
   std::set<const session::FrameworkSummary*> silent = {};
+  /// By app, the frameworks that own one and have its only backups.
+  std::map<std::string, std::string> keepers = {};
 
   /// Whether the app waits for its data; nothing if its scheduler does not say.
   std::optional<bool> waits(const session::FrameworkSummary* owner,
@@ -89,9 +93,12 @@ struct loss_forecast {
       return std::nullopt;
     services_client api{tool, *owner};
     auto found = api.get("/v2/apps" + percent_encode(app) + "?embed=agora");
-    if (found)
-      return !(*found)["app"]["backup"].is_null()
-             || (*found)["app"]["instances"].number() <= 1;
+    if (found) {
+      const auto& shown = (*found)["app"];
+      if (shown["backup"].is_null() && !shown["labels"][owner_label].is_null())
+        keepers[app] = shown["labels"][owner_label].text();
+      return !shown["backup"].is_null() || shown["instances"].number() <= 1;
+    }
     if (code_of(found.error()) == errc::not_found)
       found = api.get("/v2/pods" + percent_encode(app));
     if (found)
@@ -117,6 +124,9 @@ struct loss_forecast {
       return facts.app
              + " has replicas and no `backup`, so it gets new, empty "
                "volumes on another agent.";
+    if (auto keeper = keepers.find(facts.app); keeper != keepers.end())
+      return facts.app + " waits for its data: "
+             + restore_by_owner(keeper->second, facts.app) + ".";
     return fmt::format(
       "{0} {1}waits: `agora volume restore {0}{2}` brings a backup back, and "
       "`agora volume forget APP` starts it empty.",

@@ -88,14 +88,17 @@ std::string explain_data(const api_call& call, const service_entry& service,
   if (call.view.drains.holds_any(volume_ids_of(service.last_spec().app(), id)))
     return "Reservation " + id
            + " waits until its volumes are moved, restored or backed up.";
-  if (call.table().reservations.at(id).awaits_data())
-    return "Reservation " + id + " replaces one whose agent is gone. "
-           + (service.last_spec().app().has_backup()
-                ? "`agora volume restore " + service.id
-                    + "` brings its data back"
-                : "It has no `backup`")
-           + "; `agora volume forget " + service.id + "` starts it empty.";
-  return explain_restore(call, id);
+  if (!call.table().reservations.at(id).awaits_data())
+    return explain_restore(call, id);
+  const auto& app = service.last_spec().app();
+  std::string way_back = "It has no `backup`";
+  if (app.has_backup())
+    way_back = "`agora volume restore " + service.id + "` brings its data back";
+  else if (app.labels().contains(owner_label))
+    way_back = "Its data is lost, and "
+               + restore_by_owner(app.labels().at(owner_label), service.id);
+  return "Reservation " + id + " replaces one whose agent is gone. " + way_back
+         + "; `agora volume forget " + service.id + "` starts it empty.";
 }
 
 } // namespace agora::service
