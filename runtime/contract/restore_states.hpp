@@ -24,6 +24,10 @@ inline bool needs_filler(const cluster::Transfer& transfer) {
   return transfer.restores() && !transfer.has_revives() && !transfer.empties();
 }
 
+/// An agent reports at most so many retained volumes and other uses of its
+/// disks.
+inline constexpr int disk_report_limit = 2'000;
+
 /// Under this owner, an agent retains the data that a transfer has replaced.
 inline std::string replaced_owner(const std::string& transfer) {
   return "transfer-" + transfer;

@@ -25,6 +25,7 @@ agora_program(agorad ACTORS
           agent/port_scope.cpp
           agent/protected_ports.cpp master/scheduled_backups.cpp
           services/acme_orders.cpp services/obstacle_finder.cpp
+          services/retained_poll.cpp
           master/master_reports.cpp master/backup_uploader.cpp
           repository_work.cpp setup/site_records.cpp setup/site_restore.cpp
           setup/cluster_access.cpp setup/enrollment.cpp

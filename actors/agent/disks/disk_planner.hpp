@@ -4,6 +4,7 @@
 
 #include "actors/agent/disks/disk_meter.hpp"
 #include "actors/container/container_machine.hpp"
+#include "runtime/contract/restore_states.hpp"
 
 #include <optional>
 
@@ -55,7 +56,7 @@ struct disk_orders {
 class disk_planner {
 public:
   /// One message must hold a report.
-  static constexpr int report_limit = 2'000;
+  static constexpr int report_limit = disk_report_limit;
   /// From this sum on, a role's small sandboxes are reported.
   static constexpr uint64_t uncounted_sandboxes_bytes = uint64_t{16} << 20;
 

@@ -30,6 +30,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           deployment/port_assigner.cpp deployment/rollout_planner.cpp
           deployment/scope_rules.cpp deployment/service_change.cpp
           deployment/restore_planner.cpp state/deleted_table.cpp
+          deployment/purge_watch.cpp
           deployment/step_planner.cpp deployment/state_events.cpp
           placement/agent_directory.cpp rebalance/move_handler.cpp
           placement/reservation_places.cpp state/lost_data.cpp

@@ -36,8 +36,8 @@ kit::host_options service_host_options(kit::node_description node,
   };
   auto make = [scope, drain_timeout, masters,
                queries = std::move(queries)](uint64_t seed) {
-    auto machine
-      = std::make_unique<service_machine>(seed, scope, drain_timeout, masters);
+    auto machine = std::make_unique<service_machine>(seed, scope, drain_timeout,
+                                                     masters, queries.retained);
     auto api
       = std::make_unique<service_api>(*machine, machine->new_epoch(), queries);
     return kit::hosted_scheduler{std::move(machine), std::move(api)};

@@ -33,8 +33,11 @@ constexpr timestamp held_release_pause = 200;
 
 service_machine::service_machine(uint64_t seed, service_scope scope,
                                  std::chrono::milliseconds drain_timeout,
-                                 master_source masters)
-  : service_parts(seed, std::move(scope)), masters_(std::move(masters)) {
+                                 master_source masters,
+                                 purge_watch::retained_source retained)
+  : service_parts(seed, std::move(scope)),
+    masters_(std::move(masters)),
+    purges_(context, std::move(retained)) {
   context.drain_timeout = drain_timeout.count();
 }
 
@@ -187,6 +190,7 @@ void service_machine::settle() {
   if (!orphans.is_recovering())
     frameworks.define_lost_tenants();
   balancers.expire();
+  purges_.run_if_due();
   reservations.ask_if_due();
   scaler.run_if_due();
   listeners.ask_if_due();
@@ -394,7 +398,7 @@ std::optional<timestamp> service_machine::next_deadline() const {
      drains_repeated_by_, balancers.next_deadline(),
      reservations.next_deadline(), agents.next_deadline(),
      orphans.next_deadline(), scaler.next_deadline(), launches.next_deadline(),
-     listeners.next_deadline(), unkept.next_deadline(),
+     listeners.next_deadline(), unkept.next_deadline(), purges_.next_deadline(),
      orphans.is_recovering() || releases.has_unsent_jobs()
        ? std::nullopt
        : preparations.next_deadline(),

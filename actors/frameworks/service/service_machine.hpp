@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/kit/companion_client.hpp"
 #include "actors/frameworks/kit/scheduler_machine.hpp"
+#include "actors/frameworks/service/deployment/purge_watch.hpp"
 #include "actors/frameworks/service/service_commands.hpp"
 
 namespace agora::service {
@@ -21,7 +22,8 @@ public:
   explicit service_machine(uint64_t seed, service_scope scope = {},
                            std::chrono::milliseconds drain_timeout
                            = default_drain_timeout,
-                           master_source masters = {});
+                           master_source masters = {},
+                           purge_watch::retained_source retained = {});
 
   void subscribed(const v1::scheduler::Event::Subscribed& what) override;
   void disconnected() override;
@@ -88,6 +90,7 @@ private:
   void conclude(service_entry& service, const rollout_plan& plan, bool may_end);
 
   master_source masters_;
+  purge_watch purges_;
   bool has_begun_ = false;
   /// Services to look at again; an entry may be outdated.
   std::set<std::pair<timestamp, std::string>> wakeups_;

@@ -19,6 +19,20 @@ std::string name_of_retained(const disk_quota_table::retained_volume& one) {
   return one.agent->id.text() + "/" + one.use->retained();
 }
 
+/// An agent's report leaves out a disk that is not mounted, and data that it
+/// has yet to set aside. A restored log may lack the agent itself.
+bool knows_all_retained(const master_context& context) {
+  auto is_known = !context.state.is_restore_unconfirmed()
+                  && !context.disk_quota.has_cut_report();
+  context.state.for_each_agent([&](const agent_record& agent) {
+    if (agent.state != cluster::AGENT_GONE)
+      is_known = is_known && agent.destroyed.empty()
+                 && context.agents.of(agent.id).disk_problems.empty();
+    return is_known;
+  });
+  return is_known;
+}
+
 } // namespace
 
 status role_handler::set_weight(const operator_call& call) {
@@ -73,7 +87,11 @@ status role_handler::get_retained(const operator_call& call) {
     shown.set_role(one.use->role());
     shown.set_hostname(one.agent->hostname);
     shown.set_bytes(one.use->bytes());
+    shown.set_id(one.use->volume());
+    shown.mutable_agent_id()->set_value(one.agent->id.text());
   }
+  out.set_is_complete(out.volumes_size() < listed_retained_limit
+                      && knows_all_retained(context_));
   return {};
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/state/disk_quota_table.hpp"
 
+#include "runtime/contract/restore_states.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "storage/cluster/access/task_policies.hpp"
@@ -129,6 +130,12 @@ disk_quota_table::take(const cluster_state& state, const agent_book& agents,
            || state.find_agent(entry.first) == nullptr;
   });
   return reclaim(state);
+}
+
+bool disk_quota_table::has_cut_report() const {
+  return std::ranges::any_of(reports_, [](const auto& entry) {
+    return entry.second.disk.uses_size() >= disk_report_limit;
+  });
 }
 
 void disk_quota_table::load(const cluster_state& state) {

@@ -54,6 +54,9 @@ public:
   std::vector<retained_volume> retained(const cluster_state& state,
                                         std::string_view role) const;
 
+  /// Whether an agent may retain more volumes than it could report.
+  bool has_cut_report() const;
+
   /// Forgets these volumes if the agent has not reported in this session. An
   /// agent of 0.24 that measures no disks never reports that they are gone.
   void note_purge(const agent_id& agent, session_number session,

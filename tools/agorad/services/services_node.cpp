@@ -20,6 +20,7 @@
 #include "tools/agorad/services/acme_orders.hpp"
 #include "tools/agorad/services/host_directory.hpp"
 #include "tools/agorad/services/obstacle_finder.hpp"
+#include "tools/agorad/services/retained_poll.hpp"
 #include "tools/agorad/software.hpp"
 
 #include <caf/actor_system.hpp>
@@ -157,10 +158,14 @@ result<running_node> start_services(services_node_settings settings,
   framework.masters = settings.masters;
   auto hosts = std::make_shared<host_directory>(system, settings.masters);
   auto obstacles = std::make_shared<obstacle_finder>(system, settings.masters);
+  auto credentials = process_credentials();
+  auto masters = std::make_shared<master_link>(
+    system, settings.masters, credentials ? *credentials : nullptr);
   auto host = service::service_host_options(
     node, *scope, settings.drain_timeout,
     {std::bind_front(&host_directory::read, hosts),
-     std::bind_front(&obstacle_finder::find, obstacles)});
+     std::bind_front(&obstacle_finder::find, obstacles),
+     poll_retained(masters, node.role)});
   host.companion = job_companion(system, settings.masters, node, *scope);
   // Without security, an agent may not enforce the limit.
   auto is_limited = framework.driver.managed && uses_tls();
@@ -177,11 +182,12 @@ result<running_node> start_services(services_node_settings settings,
     *orders = std::jthread{run_acme_orders, (*security)->masters()};
   running_node running;
   running.shut_down
-    = [hosts, obstacles, orders, security = std::move(*security),
+    = [hosts, obstacles, masters, orders, security = std::move(*security),
        stop = std::move(*started)]() mutable {
         hosts->stop();
         obstacles->stop();
         *orders = {};
+        masters.reset();
         security.reset();
         stop();
       };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/kit/scheduler_api.hpp"
+#include "actors/frameworks/service/deployment/purge_watch.hpp"
 
 namespace agora::service {
 
@@ -12,6 +13,7 @@ struct master_queries {
   std::function<std::string()> hosts = {};
   /// Answers with the obstacles of a dry run's plan, from another thread.
   std::function<void(json_value plan, http_reply_ptr)> obstacles = {};
+  purge_watch::retained_source retained = {};
 };
 
 } // namespace agora::service

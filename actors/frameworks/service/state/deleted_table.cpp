@@ -81,6 +81,24 @@ void deleted_table::erase(const key& name) {
     commits_.write(part_key(name, part), std::nullopt);
   bytes_ -= stored_bytes_.extract(name).mapped();
   by_expiry_.erase({expiry_of(erased.mapped()), name});
+  release(name);
+}
+
+std::vector<deleted_table::key>
+deleted_table::overdue_with_data(timestamp now) const {
+  std::vector<key> overdue;
+  for (const auto& name : with_data_)
+    if (expiry_of(records_.at(name)) <= now)
+      overdue.push_back(name);
+  return overdue;
+}
+
+void deleted_table::note_purged(const key& name, timestamp now) {
+  release(name);
+  expire(now);
+}
+
+void deleted_table::release(const key& name) {
   if (with_data_.erase(name) > 0 && !deletion_holds_data(name.first))
     for (auto at = records_.lower_bound({name.first, {}});
          at != records_.end() && at->first.first == name.first; ++at)

@@ -11,12 +11,14 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace agora::service {
 
 /// The deleted apps, pods and groups that can be restored. It knows where their
 /// volumes were, but not whether the agents still have the data. So a deletion
-/// that included a volume is kept whole until it is restored or forgotten.
+/// that included a volume is kept whole until it is restored, forgotten or
+/// purged.
 class deleted_table {
 public:
   /// The version that deleted it, and its id. An id may be there more than
@@ -41,6 +43,16 @@ public:
   /// One that is not there is no error.
   void erase(const key& name);
 
+  /// The records that would have expired, but for their volumes.
+  std::vector<key> overdue_with_data(timestamp now) const;
+
+  /// The record's volumes are gone, so it no longer keeps its deletion.
+  void note_purged(const key& name, timestamp now);
+
+  bool holds_data() const {
+    return !with_data_.empty();
+  }
+
   /// Whether the deletions with volumes alone exceed the table's limits.
   bool is_full() const;
 
@@ -51,6 +63,7 @@ public:
 
 private:
   bool deletion_holds_data(timestamp version) const;
+  void release(const key& name);
   void expire(timestamp now);
   void merge(const DeletedRecord& part);
 
