@@ -126,6 +126,13 @@ public:
     return std::exchange(jobs_, {});
   }
 
+  /// Calls `visit` with each job that waits. No worker takes one meanwhile.
+  template <class Visitor>
+  void for_each(const Visitor& visit) const {
+    std::lock_guard guard{mutex_};
+    std::ranges::for_each(jobs_, visit);
+  }
+
   /// How many workers sleep, at the source or not.
   size_t asleep() const {
     std::lock_guard guard{mutex_};
