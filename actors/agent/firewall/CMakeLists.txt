@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/firewall
-  SOURCES exceptions.cpp exposure.cpp foreign_rules.cpp guest_ports.cpp
+  SOURCES exceptions.cpp exposure.cpp foreign_rules.cpp guest_limits.cpp
+          guest_ports.cpp
           host_firewall.cpp kernel_rules.cpp machine_table.cpp rule_keeper.cpp
           rule_listings.cpp socket_listing.cpp
   DEPENDS agora::doctor_proto agora::runtime_dns agora::runtime_machine_network

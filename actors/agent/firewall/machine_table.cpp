@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/firewall/machine_table.hpp"
 
+#include "actors/agent/firewall/guest_limits.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/network/address_plan.hpp"
 #include "runtime/network/machine_addresses.hpp"
@@ -182,6 +183,7 @@ table_plan plan_table(const rule_settings& settings,
     body += guest_script(*bridge, state);
   if (!state.assigned().empty() || !state.sockets().empty())
     body += guard_script(settings, state);
+  body += guest_limits_script(settings, state);
   auto table = "table inet agora_" + settings.agent;
   table_plan plan{fmt::format("add {0}\ndelete {0}\n", table), {}};
   if (body.empty())

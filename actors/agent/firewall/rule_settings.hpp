@@ -38,6 +38,8 @@ struct rule_settings {
   ranges ports = {};
   /// The work directory of this machine's discovery, if it has one.
   std::string discovery_dir = {};
+  /// Containers may reach a cloud's metadata service.
+  bool allows_metadata = false;
 
   /// Tasks' ports are not for strangers, and yet strangers can come.
   bool exposes_tasks() const;

@@ -177,6 +177,9 @@ void add_isolation_options(command& cmd, isolation_flags& flags) {
     "machines; the last also covers service ports and DNS, and is the default");
   cmd.list("--task-ports-from", settings.rules.admitted, "RANGE",
            "addresses that reach those ports anyway, as 203.0.113.0/24");
+  cmd.flag("--allow-metadata", settings.rules.allows_metadata,
+           "let containers reach a cloud's metadata service, which has the "
+           "machine's credentials");
   cmd.option("--output-file-size", flags.log_file,
              "at which a task's stdout and stderr are rotated; 0: never");
   cmd.option("--output-files", flags.log_files,
