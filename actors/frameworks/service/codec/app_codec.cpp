@@ -424,9 +424,13 @@ Spec read_app(json_value definition, const std::string& group,
   for (const auto* key : app_short_keys)
     definition.take(key);
   const app_reader reader{group, path, errors};
-  return given.is_null()
-           ? reader.read(std::move(definition), found)
-           : read_short_app(reader, given, std::move(definition), found);
+  auto spec = given.is_null()
+                ? reader.read(std::move(definition), found)
+                : read_short_app(reader, given, std::move(definition), found);
+  validate_dump_coverage(
+    spec.app(), partial && current != nullptr ? &current->app() : nullptr, path,
+    found);
+  return spec;
 }
 
 json_value write_app(const Spec& spec) {

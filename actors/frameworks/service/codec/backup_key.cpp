@@ -57,11 +57,20 @@ void validate_backup_trial(const App& app, const std::string& path,
                 "must be above 0");
 }
 
+std::ptrdiff_t count_saved_volumes(const App& app) {
+  return app.container().volumes().size()
+         + std::ssize(written_shared_volumes(app));
+}
+
+bool may_miss_volumes(const App& app) {
+  return app.backup().has_command() && !app.backup().dump_suffices()
+         && count_saved_volumes(app) > 1;
+}
+
 void validate_backup_form(const App& app, const std::string& path,
                           findings& found) {
   const auto& rule = app.backup();
-  auto volumes = app.container().volumes().size()
-                 + std::ssize(written_shared_volumes(app));
+  auto volumes = count_saved_volumes(app);
   if (!rule.has_command()) {
     found.require(volumes > 0, path,
                   "needs a command, or a persistent or writable shared volume");
@@ -78,10 +87,6 @@ void validate_backup_form(const App& app, const std::string& path,
     found.warn(path + "/restore",
                "`agora volume restore` needs this command, which reads a dump "
                "from standard input");
-  if (volumes > 1)
-    found.warn(path + "/command",
-               "must print the data of all writable volumes, because a restore "
-               "empties each of them");
   if (volumes == 0 && app.instances() > 1)
     found.warn(path + "/command", "runs in only one of the instances");
 }
@@ -120,6 +125,16 @@ void warn_of_blank_dump(const json_value& backup, const std::string& path,
            > 0)
     found.warn(path + "/command",
                "has no value, so the files are backed up in place of a dump");
+}
+
+void validate_dump_coverage(const App& app, const App* updated,
+                            const std::string& path, findings& found) {
+  found.require(!may_miss_volumes(app)
+                  || (updated != nullptr && may_miss_volumes(*updated)),
+                path + "/backup/command",
+                "saves only its output, and a restore empties all of the "
+                "app's writable volumes; remove it to save their files, or "
+                "add dumpSuffices: true");
 }
 
 void validate_backup(const App& app, const std::string& path, findings& found) {

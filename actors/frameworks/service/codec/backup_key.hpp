@@ -24,4 +24,11 @@ void validate_backup(const App& app, const std::string& path, findings& found);
 void warn_of_blank_dump(const json_value& backup, const std::string& path,
                         findings& found);
 
+/// Refuses a `command` for several volumes without `dumpSuffices`, since a dump
+/// of a database lacks the uploads beside it.
+/// @param updated The stored app that a partial update changes, or null. One
+///        that an earlier release has accepted can still be scaled.
+void validate_dump_coverage(const App& app, const App* updated,
+                            const std::string& path, findings& found);
+
 } // namespace agora::service
