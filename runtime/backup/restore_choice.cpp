@@ -84,6 +84,10 @@ choose_backup(const volume::BackupList& list, const restore_wish& wish,
                 "choose with --backup: " + name_of(*chosen)
                   + " is empty or far smaller than "
                   + (good != nullptr ? name_of(*good) : "an earlier one"));
+  if (chosen->has_tried_seconds() && !chosen->has_passed()
+      && wish.backup.empty())
+    return fail(errc::conflict, "choose with --backup: " + name_of(*chosen)
+                                  + " has failed its last trial");
   // On a new cluster, the newest may be that of the empty app. Data that was
   // lost is known not to be.
   auto is_awaited

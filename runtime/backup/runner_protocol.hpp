@@ -37,7 +37,4 @@ inline constexpr const char* success = "ok";
 /// Precedes the cause in `end` if another attempt would fail as well.
 inline constexpr const char* lasting_failure = "lasting: ";
 
-/// The first line in `log` if a failure within a pipe would go unnoticed.
-inline constexpr const char* no_pipefail = "agora: no shell here has pipefail";
-
 } // namespace agora::runner

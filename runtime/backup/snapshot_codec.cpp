@@ -41,7 +41,6 @@ std::string tags_of(const tagged_backup& backup) {
   if (is_token(backup.summary.host(), "-_.", HOST_NAME_MAX))
     tags += ",host=" + backup.summary.host();
   tags += ",least=" + std::to_string(backup.least_bytes);
-  tags += backup.summary.has_unchecked_pipe() ? ",pipe=unchecked" : "";
   return tags;
 }
 

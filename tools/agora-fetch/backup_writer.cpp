@@ -124,11 +124,6 @@ struct backup_writer : volume_job {
       dump_stream dump{files};
       if (auto err = dump.await_output())
         return err;
-      own.summary.set_has_unchecked_pipe(dump.has_unchecked_pipe());
-      // The admin tool shows the standard output as a warning.
-      if (dump.has_unchecked_pipe())
-        std::cout << "neither sh nor bash has pipefail here, so a failure "
-                     "within the pipe of backup.command goes unnoticed\n";
       words.insert(words.end(), {"--stdin", "--stdin-filename=dump",
                                  "--tag=" + tags_of(own)});
       return judge(own, dump.store(program, call));

@@ -37,7 +37,6 @@ status dump_stream::watch() {
       = std::max<ssize_t>(::read(log.fd, bytes.data(), bytes.size()), 0);
     std::cerr.write(bytes.data(), size);
     last_words_.append(bytes.data(), static_cast<size_t>(size));
-    has_unchecked_pipe_ |= last_words_.starts_with(runner::no_pipefail);
     last_words_.erase(0,
                       std::max(last_words_.size(), quote_bytes) - quote_bytes);
   }

@@ -20,11 +20,6 @@ public:
   /// Waits for the copy that the agent makes in place of running a command.
   status await_copy();
 
-  /// Whether a failure within the command's pipe would go unnoticed.
-  bool has_unchecked_pipe() const {
-    return has_unchecked_pipe_;
-  }
-
   /// Gives the command's output to `call`, which is killed if the command
   /// fails.
   status store(restic& program, restic_call call);
@@ -42,7 +37,6 @@ private:
   unique_fd data_;
   unique_fd log_;
   std::string last_words_;
-  bool has_unchecked_pipe_ = false;
   /// Empty while the command runs.
   std::string end_;
 };

@@ -34,12 +34,12 @@ v1::CommandInfo with_pipefail(const std::string& text) {
   constexpr auto script = R"sh(
 (set -o pipefail) 2>/dev/null && exec /bin/sh -o pipefail -c "$1"
 command -v bash >/dev/null && exec bash --posix -O xpg_echo -o pipefail -c "$1"
-echo "$2" >&2
-exec /bin/sh -c "$1")sh";
+echo "neither sh nor bash has pipefail here, so a failure within its pipe" \
+  "would go unnoticed; join the programs by && and a file instead" >&2
+exit 1)sh";
   command.set_shell(false);
   command.set_value("/bin/sh");
-  for (const auto* word :
-       {"sh", "-c", script, "sh", text.c_str(), runner::no_pipefail})
+  for (const auto* word : {"sh", "-c", script, "sh", text.c_str()})
     command.add_arguments(word);
   return command;
 }

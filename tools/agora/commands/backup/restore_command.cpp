@@ -360,10 +360,11 @@ tool_exit restore_all(const tool_settings& tool, const backup_flags& flags) {
   for (const auto& user : find_waiting_users(tool, unanswered))
     site.restore(user);
   if (!unchecked.empty())
-    std::cerr << "warning: the agents of these volumes have not said whether "
-                 "they have the data: "
-              << printable(join_words(unchecked, ", ")) << '\n';
-  else if (site.doubts.empty() && !unanswered && !tool.json())
+    unanswered = fail(errc::unreachable,
+                      "the agents of these volumes have not said whether they "
+                      "have the data: "
+                        + join_words(unchecked, ", "));
+  if (site.doubts.empty() && !unanswered && !tool.json())
     print_text("no app awaits its data\n");
   for (const auto& user : find_waiting_users(tool, unanswered))
     if (auto why = site.doubts[{user.role, user.name()}]; !why.empty())
