@@ -31,7 +31,6 @@ inline constexpr const char* cancelled = "cancelled";
 
 // Warnings about a definition.
 inline constexpr const char* unknown_key = "unknown_key";
-inline constexpr const char* looks_like_job = "looks_like_job";
 inline constexpr const char* ignored_key = "ignored_key";
 inline constexpr const char* unknown_client = "unknown_client";
 

@@ -48,9 +48,10 @@ void normalize_cluster_keys(json_value& holder, const std::string& path,
     for (const auto& one : holder["networks"].items())
       is_error
         = is_error || one["name"].text() == network::cluster_network_name;
-    for (const auto* key : {"allow", "bandwidth", "aliases"})
+    // Ignoring `allow` would open the service to everybody.
+    for (const std::string key : {"allow", "bandwidth", "aliases"})
       if (!holder.take(key).is_null()
-          && found.require(!is_error, path + "/" + key,
+          && found.require(!is_error && key != "allow", path + "/" + key,
                            "needs the key network: cluster"))
         found.warn_of_ignored(key, path + "/" + key,
                               "is ignored: it needs network: cluster");

@@ -131,14 +131,19 @@ void warn_of_unknown_key(const std::string& key,
                          const std::string& path, findings& found,
                          bool takes_allow) {
   constexpr size_t key_bytes_limit = 64;
+  // Without these, a service is open to all, or its data is not kept.
+  static const std::vector<std::string> vital_keys{"allow", "backup", "http",
+                                                   "volumes"};
   // Ignoring a mistyped `schedule` would leave an app without backups, and
   // a mistyped `users` a path without a password.
   auto is_strict = found.refuses_unknown_keys
                    || holder.name().starts_with("Backup")
                    || holder.full_name().starts_with("agora.service.Http");
-  auto may_refuse = is_strict
-                    || (takes_allow && key.size() <= key_bytes_limit
-                        && nearest_word(folded_key(key), {"allow"}));
+  auto is_job_key = holder.name() == "App" && !is_strict
+                    && (key == "schedule" || key == "after" || key == "array");
+  auto may_refuse = is_strict || is_job_key
+                    || (key.size() <= key_bytes_limit
+                        && nearest_word(folded_key(key), vital_keys));
   if ((may_refuse ? found.errors.size() : found.warnings.size())
       >= findings::limit)
     return;
@@ -148,20 +153,20 @@ void warn_of_unknown_key(const std::string& key,
   if (holder.name() == "App"
       && (key == "services" || key == "healthcheck" || key == "depends_on"))
     hint += " (for a Compose file, use `agora up`)";
-  auto is_job_key = holder.name() == "App" && !is_strict
-                    && (key == "schedule" || key == "after" || key == "array");
   if (is_job_key)
     hint = "; this looks like a job: use `agora job deploy`, or `kind: job` "
            "with `agora apply`";
-  // Ignoring a mistyped `allow` would open the service to its whole tenant.
-  if (is_strict || (takes_allow && meant == "allow"))
+  auto is_vital = std::ranges::count(vital_keys, meant) > 0
+                  && (takes_allow || meant != "allow");
+  // As an app, a nightly job would run again whenever it ends.
+  if (is_strict || is_vital || is_job_key)
     found.require(false, path + "/" + key, "unknown key" + hint);
   else if (holder.name() == "App" && meant == "domains")
     found.warn_of_ignored(meant, path + "/" + key,
                           "unknown key, ignored" + hint, codes::unknown_key);
   else
     found.warn(path + "/" + key, "unknown key, ignored" + hint,
-               is_job_key ? codes::looks_like_job : codes::unknown_key);
+               codes::unknown_key);
 }
 
 void warn_of_repeated_keys(const json_value& document, findings& found) {

@@ -69,11 +69,6 @@ struct document_reader {
     if (!require(owner.is_null() || !path.empty(),
                  "tenant must be a path, such as search/ranking"))
       return;
-    if (named.is_null()
-        && !(document["schedule"].is_null() && document["after"].is_null()))
-      into.warnings.push_back(
-        file + ": " + document["id"].text()
-        + " is read as a service; a job needs `kind: job`");
     if (kind == "site")
       read_marker(std::move(document), path);
     else if (kind == "job")

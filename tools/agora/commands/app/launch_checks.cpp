@@ -32,13 +32,9 @@ result<json_array> obstacles_of(services_client& api, const json_value& plan) {
 
 status check_ignored_keys_confirmed(const tool_settings& tool,
                                     const std::vector<api_warning>& warnings) {
-  for (const auto& warning : warnings) {
-    if (warning.code == codes::looks_like_job)
-      return check_confirmed(
-        tool, "Deploy it as an app, which restarts whenever it ends?");
+  for (const auto& warning : warnings)
     if (warning.code == codes::ignored_key)
       return check_confirmed(tool, "Deploy without " + warning.subject + "?");
-  }
   return {};
 }
 
