@@ -213,7 +213,7 @@ std::string progress_text(const job_parts& parts, const std::string& id) {
 std::string unreachable_wait_of(const Attempt& attempt) {
   return "may still run on the unreachable agent " + attempt.host()
          + ", and waits until that agent returns or is marked gone, or the run "
-           "is killed";
+           "is killed or times out";
 }
 
 std::string waiting_reason(const job_parts& parts, const std::string& run) {

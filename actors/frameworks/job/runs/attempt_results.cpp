@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/runs/attempt_results.hpp"
 
+#include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/job/planning/gang_planner.hpp"
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 
@@ -112,6 +113,41 @@ void conclude_gang(job_context& context, const Job& job, active_run& run) {
     else if (plan.retry_at)
       retry_gang(context, run, culprit);
   });
+}
+
+std::optional<timestamp> time_out_unreachable(job_context& context,
+                                              const Job& job, active_run& run) {
+  if (!job.at_most_once() || job.timeout_seconds() <= 0)
+    return std::nullopt;
+  // By then, an agent that is only cut off has stopped the task itself.
+  auto allowed = service::milliseconds_of(
+    job.timeout_seconds() + job.task().task_kill_grace_period_seconds());
+  std::optional<timestamp> next_due;
+  std::vector<Attempt> overdue;
+  for (const auto& [index, attempt] : run.attempts) {
+    if (attempt.state() != v1::TASK_UNREACHABLE)
+      continue;
+    auto due = std::max(attempt.launched_at(), attempt.started_at()) + allowed;
+    if (due <= context.now)
+      overdue.push_back(attempt);
+    else
+      next_due = std::min(due, next_due.value_or(due));
+  }
+  for (auto& attempt : overdue) {
+    attempt.set_message("its timeout has passed on the unreachable agent "
+                        + attempt.host());
+    context.commits.atomically([&] {
+      note_plan(context, run.record, attempt, attempt_outcome::timed_out,
+                {.failure = Run::TIMEOUT});
+      if (job.has_gang())
+        close_gang(context, run, attempt);
+      else
+        close_index(context, run, attempt);
+    });
+    if (job.has_gang())
+      return std::nullopt;
+  }
+  return next_due;
 }
 
 } // namespace agora::jobs

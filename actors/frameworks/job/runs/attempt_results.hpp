@@ -15,4 +15,11 @@ void conclude_attempt(job_context& context, const Job& job, active_run& run,
 /// transaction. A retry also repeats the ranks that have finished.
 void conclude_gang(job_context& context, const Job& job, active_run& run);
 
+/// Fails the attempts of an atMostOnce job that are still unreachable after its
+/// timeout, so that a dead machine does not hold up the schedule. They may have
+/// done their work, so none is repeated.
+/// @returns when the next one is due.
+std::optional<timestamp> time_out_unreachable(job_context& context,
+                                              const Job& job, active_run& run);
+
 } // namespace agora::jobs

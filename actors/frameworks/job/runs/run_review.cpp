@@ -42,7 +42,8 @@ void give_up_index(job_context& context, active_run& run, uint32_t index) {
   });
 }
 
-/// Only a user gives up the unreachable task of an atMostOnce job.
+/// Before its timeout, only a user gives up the unreachable task of an
+/// atMostOnce job.
 void give_up_unreachable(job_context& context, active_run& run) {
   for (auto next = run.attempts.begin(); next != run.attempts.end();)
     if (const auto& attempt = (next++)->second;
@@ -105,11 +106,14 @@ run_plan review_run(job_context& context, active_run& run) {
   if (record.state() == Run::WAITING && !record.stopping()
       && review_inputs(context, definition, run))
     return {run_plan::step::end};
+  auto timeout_at = time_out_unreachable(context, definition, run);
   if (definition.has_gang())
     conclude_gang(context, definition, run);
   if (record.stopping())
     cancel_retries(context, run);
   auto plan = plan_run(context, definition, run);
+  if (timeout_at)
+    plan.wake_at = std::min(*timeout_at, plan.wake_at.value_or(*timeout_at));
   if (plan.what == run_plan::step::expire)
     expire_run(context, run);
   else if (plan.what == run_plan::step::end)
