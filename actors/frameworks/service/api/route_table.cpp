@@ -31,6 +31,14 @@ http_response with_body(api_call& call) {
   return refusal ? *refusal : Handler(call);
 }
 
+/// For a change that cannot be rehearsed, and must not be made in its place.
+template <auto Handler>
+http_response without_dry_run(api_call& call) {
+  return call.flag("dryRun")
+           ? message_response(400, "dryRun is not supported here")
+           : Handler(call);
+}
+
 namespace routes {
 
 using enum permission;
@@ -79,14 +87,16 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"DELETE", "v2/deployments/?", "cancel_deployment",
    operate, {cancel_deployment}},
   {"GET", "v2/queue", "list_queue", view, {list_queue}},
-  {"DELETE", "v2/queue/+/delay", "reset_delay", operate, {reset_delay}},
+  {"DELETE", "v2/queue/+/delay", "reset_delay",
+   operate, {without_dry_run<reset_delay>}},
   {"GET", "v2/eventSubscriptions", "list_callbacks", view, {list_callbacks}},
-  {"POST", "v2/eventSubscriptions", "add_callback", operate, {add_callback}},
+  {"POST", "v2/eventSubscriptions", "add_callback",
+   operate, {without_dry_run<add_callback>}},
   {"DELETE", "v2/eventSubscriptions", "remove_callback",
-   operate, {remove_callback}},
+   operate, {without_dry_run<remove_callback>}},
   {"GET", "v2/info", "get_info", view, {get_info}},
   {"GET", "v2/leader", "get_leader", view, {get_leader}},
-  {"DELETE", "v2/leader", "abdicate", operate, {abdicate}},
+  {"DELETE", "v2/leader", "abdicate", operate, {without_dry_run<abdicate>}},
   {"POST, PUT", "agora/definitions", "deploy_definitions",
    operate, {with_body<deploy_definitions>}},
   {"GET", "agora/definitions/+", "get_definition", view, {get_definition}},
@@ -151,12 +161,13 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"PUT", "agora/balancers/?", "report_balancer",
    balance, {report_balancer, kit::route_kind::heartbeat}},
   {"DELETE", "agora/balancers/?", "remove_balancer",
-   balance, {remove_balancer}},
+   balance, {without_dry_run<remove_balancer>}},
   {"GET", "api/state", "get_bamboo_state", view, {get_bamboo_state}},
   {"GET", "api/services", "list_rules", view, {list_rules}},
-  {"POST", "api/services", "put_rule", operate, {put_rule}},
-  {"PUT", "api/services/+", "put_rule", operate, {put_rule}},
-  {"DELETE", "api/services/+", "delete_rule", operate, {delete_rule}},
+  {"POST", "api/services", "put_rule", operate, {without_dry_run<put_rule>}},
+  {"PUT", "api/services/+", "put_rule", operate, {without_dry_run<put_rule>}},
+  {"DELETE", "api/services/+", "delete_rule",
+   operate, {without_dry_run<delete_rule>}},
 });
 // clang-format on
 
@@ -169,15 +180,13 @@ kit::route_result run_route(state_handler handler, api_call call) {
   if (changes && call.view.orphans.is_recovering())
     return {unavailable(recovering_text)};
   // The admin tool may reset a delay twice under the key of one restore.
-  auto name = changes && handler.run != reset_delay ? kit::receipt_name_of(call)
-                                                    : kit::receipt_name{};
+  auto name = changes && handler.run != without_dry_run<reset_delay>
+                ? kit::receipt_name_of(call)
+                : kit::receipt_name{};
   // Nothing is changed, so nothing is audited.
   if (auto earlier = call.view.receipts.find(name))
     return {.response = std::move(earlier), .is_dry_run = true};
   auto response = handler.run(call);
-  if (changes && response.status < 400 && call.flag("dryRun")
-      && !call.sending.is_dry_run)
-    call.found.warn("dryRun", "is not supported here; the change was applied");
   add_warning_headers(response, call.found);
   call.sending.response = std::move(response);
   if (!name.key.empty() && kit::needs_receipt(call.sending))
