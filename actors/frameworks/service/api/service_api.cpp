@@ -65,7 +65,7 @@ service_api::service_api(service_machine& machine, std::string epoch,
       };
   releases.judge = [&view = machine.view(), own = epoch_](
                      const service_entry& service, timestamp since) {
-    auto found = verdict_judge{view, own}.of_service(service, since);
+    auto found = verdict_judge{view, own}.of_project_app(service, since);
     return app_verdict{found.message, found.is == verdict::state::failed};
   };
 }

@@ -64,7 +64,8 @@ json_value verdict::as_json() const {
 }
 
 verdict verdict_judge::decide(const service_entry& service,
-                              const kit::health& health, timestamp since) {
+                              const kit::health& health, timestamp since,
+                              bool judges_page) {
   using enum verdict::state;
   using is = kit::health::state;
   auto said = sentence_of(service.id, health);
@@ -100,10 +101,7 @@ verdict verdict_judge::decide(const service_entry& service,
             health.code, said};
   if (problem)
     return verdict_of_problem(service, *problem, may_fail);
-  // An app that has long been as it is must not fail its project's releases.
-  constexpr timestamp page_judged_for = 900'000;
-  if (survey.page
-      && since - service.record.target().configured_at() < page_judged_for)
+  if (survey.page && judges_page)
     return verdict_of_problem(service, *survey.page, may_fail);
   if (health.is == is::fine)
     return {};
@@ -118,6 +116,14 @@ verdict verdict_judge::of_service(const service_entry& service,
   found.id = service.id;
   found.health = health.as_json();
   return found;
+}
+
+verdict verdict_judge::of_project_app(const service_entry& service,
+                                      timestamp since) {
+  constexpr timestamp page_judged_for = 900'000;
+  auto age = since - service.record.target().configured_at();
+  return decide(service, health_.health_of(service), since,
+                age < page_judged_for);
 }
 
 verdict verdict_judge::of_running(const deployment& which, timestamp since) {

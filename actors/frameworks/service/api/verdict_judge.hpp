@@ -39,6 +39,10 @@ public:
   ///        that is gone, so it does not count.
   verdict of_service(const service_entry& service, timestamp since);
 
+  /// For a project's release, which must not be rolled back for the first page
+  /// of an app that has long been as it is.
+  verdict of_project_app(const service_entry& service, timestamp since);
+
   verdict of_running(const deployment& which, timestamp since);
   verdict of_ended(const std::string& id, const DeploymentRecord& record);
 
@@ -51,7 +55,7 @@ public:
 
 private:
   verdict decide(const service_entry& service, const kit::health& health,
-                 timestamp since);
+                 timestamp since, bool judges_page = true);
 
   const service_parts& view_;
   health_judge health_;
