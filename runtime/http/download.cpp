@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/http/download.hpp"
 
+#include "runtime/base/text_file.hpp"
 #include "runtime/http/system_ca_file.hpp"
 
 #include <curl/curl.h>
@@ -62,6 +63,9 @@ status download(const std::string& url, int file) {
   set(CURLOPT_URL, url.c_str());
   // Also for redirects: a server must not lead to a local file.
   set(CURLOPT_PROTOCOLS_STR, "http,https");
+  // Whoever is on the path could replace a program that comes without TLS.
+  if (ascii_lower(url).starts_with("https:"))
+    set(CURLOPT_REDIR_PROTOCOLS_STR, "https");
   set(CURLOPT_FOLLOWLOCATION, 1L);
   set(CURLOPT_MAXREDIRS, redirects_limit);
   set(CURLOPT_USERAGENT, "agora-fetch");
