@@ -53,17 +53,11 @@ json_value role_of(const deployed_project& project, const site_object& app) {
            : role;
 }
 
-void take_volumes(deployed_project& project, const std::string& id,
-                  std::set<std::string> paths) {
-  auto& known = project.options.image_volumes[id];
-  for (const auto& path : known)
-    if (!paths.contains(path))
-      print_site_messages(
-        "warning: ",
-        {fmt::format("{}: its new image has no VOLUME {}, so it sees that data "
-                     "only if its `volumes` mount it; `agora volumes` lists it",
-                     id, path)});
-  known = std::move(paths);
+bool mounts_volume(const site_object& app, const std::string& volume) {
+  return std::ranges::any_of(app.fields["container"]["volumes"].items(),
+                             [&](const json_value& mount) {
+                               return mount["shared"].text() == volume;
+                             });
 }
 
 } // namespace
@@ -129,11 +123,37 @@ std::set<std::string> inspect_images(deployed_project& project,
                            + " are not known: " + text_of(run.error())});
     for (const auto& id : apps[image])
       if (run)
-        take_volumes(project, id, paths_in((*run)["outputs"]["VOLUMES"]));
+        project.options.image_volumes[id]
+          = paths_in((*run)["outputs"]["VOLUMES"]);
       else
         unknown.insert(id);
   }
   return unknown;
+}
+
+status check_volumes_stay(const deployed_project& project,
+                          const site_objects& wanted) {
+  for (const auto& app : wanted) {
+    const auto* old = app.kind == "app" ? project.find("app", app.id) : nullptr;
+    if (old == nullptr || project.is_forced)
+      continue;
+    auto paths = paths_in(old->fields["labels"][image_volumes_label]);
+    if (const auto& known = project.options.image_volumes;
+        known.contains(app.id))
+      for (const auto& path : known.at(app.id))
+        paths.erase(path);
+    for (const auto& mount : old->fields["container"]["volumes"].items())
+      if (const auto& volume = mount["shared"].text();
+          paths.contains(mount["containerPath"].text()) && !volume.empty()
+          && !mounts_volume(app, volume))
+        return fail(
+          errc::conflict,
+          fmt::format("{}: its new image has no VOLUME {}, so it would start "
+                      "without the data in {}; list that path in its "
+                      "`volumes`, or add --force",
+                      app.id, mount["containerPath"].text(), volume));
+  }
+  return {};
 }
 
 std::set<std::string> stopped_apps(const deployed_project& project) {

@@ -28,6 +28,12 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted);
 std::set<std::string> inspect_images(deployed_project& project,
                                      const site_objects& wanted);
 
+/// A database whose new image keeps its data elsewhere would start empty.
+/// @returns errc::conflict if an app would lose a volume that a VOLUME of its
+///          former image has given it, unless the project is forced.
+status check_volumes_stay(const deployed_project& project,
+                          const site_objects& wanted);
+
 /// The apps that have failed, and that their restart policy leaves stopped.
 std::set<std::string> stopped_apps(const deployed_project& project);
 

@@ -275,8 +275,10 @@ struct project_starter {
     project.options.awaits_image_volumes = false;
     if (known == project.options.image_volumes && uninspected.empty())
       return outdated.empty() && site.builds.empty() ? status{} : renew(plan);
-    auto failed = read_site();
-    return failed ? failed : renew(plan);
+    if (auto failed = read_site())
+      return failed;
+    auto refused = check_volumes_stay(project, site.objects);
+    return refused ? refused : renew(plan);
   }
 
   /// The volumes get their files before any service starts on them.
