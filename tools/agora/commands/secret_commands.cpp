@@ -22,6 +22,7 @@ namespace {
 struct secret_flags {
   /// Only "-". The error for an unexpected argument would repeat a password.
   std::string source = "-";
+  bool allows_empty = false;
   bool restart = false;
   bool wait = false;
   std::chrono::milliseconds wait_timeout = std::chrono::minutes{10};
@@ -146,11 +147,14 @@ tool_exit store_secret(access_call& call, const secret_flags& flags) {
   auto value = read_secret_value();
   if (std::ferror(stdin) != 0)
     return report(fail(errc::io_failed, "cannot read standard input"));
-  // A forgotten redirection must not roll out an empty password.
-  if (flags.restart && value.empty())
-    return report(fail(errc::invalid_config,
-                       "standard input is empty; --restart needs the value "
-                       "too, and `agora app restart` needs none"));
+  // A forgotten redirection or a failed pipe must not replace the only copy.
+  if (value.empty() && !flags.allows_empty)
+    return report(
+      fail(errc::invalid_config,
+           flags.restart
+             ? "standard input is empty; --restart needs the value too, and "
+               "`agora app restart` needs none"
+             : "standard input is empty; add --allow-empty if that is meant"));
   auto role = role_of_secret(call);
   auto stored = role ? change_secret(call, *role, value) : report(role.error());
   if (stored != tool_exit::ok)
@@ -217,6 +221,7 @@ void add_secret_commands(command& line, const tool_settings& tool,
   set.argument("NAME", with.name, "such as db-password");
   set.argument("STDIN", flags->source,
                "only -: the value comes from standard input", false);
+  set.flag("--allow-empty", flags->allows_empty, "store an empty value too");
   set.flag("--restart", flags->restart,
            "replace the instances of apps that have an earlier value");
   set.flag("--wait", flags->wait,
