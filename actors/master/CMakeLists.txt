@@ -53,7 +53,9 @@ agora_library(actors/master_decisions
           operator/cluster_changes.cpp operator/metric_listing.cpp
           operator/node_report_table.cpp operator/operator_table.cpp
           operator/own_view.cpp operator/request_access.cpp
-          operator/project_requests.cpp
+          operator/project_requests.cpp operator/rows/access_rows.cpp
+          operator/rows/cluster_rows.cpp operator/rows/volume_rows.cpp
+          operator/rows/work_rows.cpp
           operator/sharing_listings.cpp operator/tool_desk.cpp
           operator/receipt_handler.cpp operator/tool_listings.cpp
           orphans/orphan_handler.cpp orphans/orphan_requests.cpp

@@ -2,12 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/operator/project_requests.hpp"
 
-#include "runtime/contract/guarded_changes.hpp"
 #include "runtime/contract/markers.hpp"
-#include "runtime/resources/named_volumes.hpp"
-#include "runtime/resources/resource_operations.hpp"
 #include "runtime/validation/framework_roles.hpp"
-#include "runtime/validation/project_reach.hpp"
 
 #include "agora/volume/transfers.pb.h"
 
@@ -17,173 +13,12 @@ namespace agora {
 
 namespace {
 
-using session::ToolRequest;
 using session::ToolResponse;
 
 template <class List, class Keeps>
 void keep_only(List* list, Keeps keeps) {
   list->erase(std::remove_if(list->begin(), list->end(), std::not_fn(keeps)),
               list->end());
-}
-
-/// Tells what in the cluster's state is one project's.
-struct project_view {
-  const project_scope& project;
-  const cluster_state& state;
-
-  bool has(const v1::FrameworkID& id) const {
-    const auto* framework = state.find_framework(id_of<framework_id>(id));
-    return framework != nullptr && project.has_role(scope_of(framework->info));
-  }
-
-  bool has(const v1::Resource& volume) const {
-    return !volume.reservations().empty()
-           && project.has_volume(volume.reservations().rbegin()->role(),
-                                 volume.disk().persistence().id());
-  }
-
-  bool has(const cluster::Transfer& transfer) const {
-    auto is_own = [this](const v1::Resource& part) {
-      return !part.disk().has_persistence() || has(part);
-    };
-    return project.has_role(transfer.role())
-           && std::ranges::all_of(transfer.from(), is_own)
-           && std::ranges::all_of(transfer.to(), is_own);
-  }
-
-  bool has(const session::DemandSummary& one) const {
-    return has(one.framework_id()) && project.contains(one.demand().label());
-  }
-
-  /// The scheduler of its apps, or that of its jobs.
-  bool has(const session::FrameworkSummary& one) const {
-    const auto& declared = one.lineage().declaration();
-    auto serves = one.has_lineage()
-                    ? declared.has_tenancy() || declared.name().starts_with('_')
-                    : one.key().starts_with(service_key_prefix)
-                        || one.key().starts_with(job_framework_key(""));
-    return serves && project.has_role(scope_of(one.info()));
-  }
-
-  bool has(const session::ChangeResources& change) const {
-    auto is_own = !role_of_volume_change(change.operations()).empty();
-    auto check
-      = [&](std::string_view, const resource_value&, const resource_tag& tag) {
-          if (tag.empty())
-            return;
-          // The name is in the reservation's label, and the id need not match
-          // it.
-          is_own = is_own && project.has_role(tag.role())
-                   && project.contains(
-                     tag.reservations()[0].labels[0].second.value_or(""))
-                   && (tag.volume() == nullptr
-                       || project.has_volume(tag.role(), tag.volume()->id));
-        };
-    for (const auto& operation : change.operations())
-      if (auto step = conversion_of(operation); step && is_own) {
-        step->consumed.for_each_part(check);
-        step->converted.for_each_part(check);
-      }
-    return is_own;
-  }
-
-  bool has(const volume::SetTransfer& asked) const {
-    if (asked.has_drain())
-      return false;
-    if (asked.has_cancel()) {
-      const auto* cancelled = state.find_transfer(asked.cancel());
-      return cancelled != nullptr && has(*cancelled);
-    }
-    return std::ranges::all_of(asked.start(), [this](const auto& wanted) {
-      return std::ranges::all_of(wanted.volumes(), [&](const auto& id) {
-        return project.has_volume(wanted.role(), id);
-      });
-    });
-  }
-
-  /// Keeps the resources that tell nothing of other groups and tenants.
-  void filter(google::protobuf::RepeatedPtrField<v1::Resource>* list) const {
-    keep_only(list, [this](const v1::Resource& one) {
-      return one.reservations().empty() || has(one);
-    });
-    for (auto& one : *list)
-      one.clear_allocation_info();
-  }
-};
-
-status authorize_kill(const project_view& view,
-                      const session::KillTaskRequest& kill) {
-  const auto& id = kill.task_id().value();
-  if (!view.has(kill.framework_id()) || !view.project.has_task(id))
-    return outside_of(view.project);
-  const auto* task = view.state.find_task(
-    {id_of<framework_id>(kill.framework_id()), task_id{id}});
-  // A launch in flight cannot be judged yet.
-  if (task == nullptr)
-    return fail(errc::not_found, "task " + id + " is not known, or has ended");
-  v1::TaskInfo info;
-  info.ParseFromString(task->task_info);
-  auto reach = view.project.has_role(task->role.text())
-                 ? reach_of(view.project, info, static_cast<bool>(task->group))
-                 : "another role";
-  return reach.empty() || task->terminal()
-           ? status{}
-           : refuse_foreign("task " + id, reach);
-}
-
-/// @returns whether the request is for the project, once it is narrowed.
-bool narrow_request(const project_view& view, ToolRequest& request) {
-  const auto& project = view.project;
-  switch (request.request_case()) {
-    // The cursor of a short page would name what the answer omits.
-    case ToolRequest::kGetFrameworks:
-      request.mutable_get_frameworks()->mutable_page()->clear_limit();
-      return true;
-    case ToolRequest::kGetRoles:
-      request.mutable_get_roles()->mutable_page()->clear_limit();
-      return true;
-    case ToolRequest::kGetVolumes:
-      request.mutable_get_volumes()->mutable_page()->clear_limit();
-      return true;
-    case ToolRequest::kGetTasks:
-      request.mutable_get_tasks()->set_within_role(project.tenant);
-      request.mutable_get_tasks()->set_within_project(project.group);
-      return true;
-    case ToolRequest::kGetDemands:
-      request.mutable_get_demands()->set_within_role(project.tenant);
-      return true;
-    case ToolRequest::kExplainFramework: {
-      auto& asked = *request.mutable_explain_framework();
-      if (asked.role().empty())
-        asked.set_role(project.tenant.empty() ? "*" : project.tenant);
-      return view.has(asked.framework_id()) && project.has_role(asked.role());
-    }
-    case ToolRequest::kSetSecret:
-      return project.has_role(request.set_secret().role())
-             && project.has_secret(without_mark(request.set_secret().name()));
-    case ToolRequest::kChangeResources:
-      return view.has(request.change_resources());
-    case ToolRequest::kSetTransfer: {
-      volume::SetTransfer asked;
-      return asked.ParseFromString(request.set_transfer()) && view.has(asked);
-    }
-    case ToolRequest::kCheckToken:
-      return !request.check_token().has_token();
-    // Their handlers, or restrict_to_project, leave out the rest.
-    case ToolRequest::kGetStatus:
-    case ToolRequest::kGetAgents:
-    case ToolRequest::kGetMasters:
-    case ToolRequest::kGetReservations:
-    case ToolRequest::kGetExternalVolumes:
-    case ToolRequest::kGetTransfers:
-    case ToolRequest::kGetNetwork:
-    case ToolRequest::kGetSecrets:
-    case ToolRequest::kGetPolicies:
-    case ToolRequest::kQueryHistory:
-      return true;
-    default:
-      return false;
-  }
 }
 
 void restrict_frameworks(const project_view& view,
@@ -248,17 +83,46 @@ void restrict_transfers(const project_view& view, std::string& bytes) {
 
 } // namespace
 
-status authorize_project_request(const session::Principal& who,
-                                 permission needs, ToolRequest& request,
-                                 const cluster_state& state) {
-  auto project = project_of(&who);
-  const project_view view{project, state};
-  if (!request.has_kill_task() && !narrow_request(view, request))
-    return outside_of(project);
-  if (auto denied = authorize_in_project(&who, needs, who.role()))
-    return denied;
-  return request.has_kill_task() ? authorize_kill(view, request.kill_task())
-                                 : status{};
+bool project_view::has(const v1::FrameworkID& id) const {
+  const auto* framework = state.find_framework(id_of<framework_id>(id));
+  return framework != nullptr && project.has_role(scope_of(framework->info));
+}
+
+bool project_view::has(const v1::Resource& volume) const {
+  return !volume.reservations().empty()
+         && project.has_volume(volume.reservations().rbegin()->role(),
+                               volume.disk().persistence().id());
+}
+
+bool project_view::has(const cluster::Transfer& transfer) const {
+  auto is_own = [this](const v1::Resource& part) {
+    return !part.disk().has_persistence() || has(part);
+  };
+  return project.has_role(transfer.role())
+         && std::ranges::all_of(transfer.from(), is_own)
+         && std::ranges::all_of(transfer.to(), is_own);
+}
+
+bool project_view::has(const session::DemandSummary& one) const {
+  return has(one.framework_id()) && project.contains(one.demand().label());
+}
+
+bool project_view::has(const session::FrameworkSummary& one) const {
+  const auto& declared = one.lineage().declaration();
+  auto serves = one.has_lineage()
+                  ? declared.has_tenancy() || declared.name().starts_with('_')
+                  : one.key().starts_with(service_key_prefix)
+                      || one.key().starts_with(job_framework_key(""));
+  return serves && project.has_role(scope_of(one.info()));
+}
+
+void project_view::filter(
+  google::protobuf::RepeatedPtrField<v1::Resource>* list) const {
+  keep_only(list, [this](const v1::Resource& one) {
+    return one.reservations().empty() || has(one);
+  });
+  for (auto& one : *list)
+    one.clear_allocation_info();
 }
 
 bool restrict_to_project(const project_scope& project,

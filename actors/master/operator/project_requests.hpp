@@ -7,18 +7,24 @@
 
 #include "agora/session/tool.pb.h"
 
-// What a project's token may ask of a master. Both functions refuse what they
-// do not list, so a new row of the operator's table is closed to such a token.
+// What a project's token may see. What it may ask is in each row's for_project.
 
 namespace agora {
 
-/// Authorizes a request of `who`, and narrows it to the project.
-/// @param needs The permission of its row.
-/// @returns errc::permission_denied.
-status authorize_project_request(const session::Principal& who,
-                                 permission needs,
-                                 session::ToolRequest& request,
-                                 const cluster_state& state);
+/// Tells what in the cluster's state is one project's.
+struct project_view {
+  project_scope project;
+  const cluster_state& state;
+
+  bool has(const v1::FrameworkID& id) const;
+  bool has(const v1::Resource& volume) const;
+  bool has(const cluster::Transfer& transfer) const;
+  bool has(const session::DemandSummary& one) const;
+  /// The scheduler of its apps, or that of its jobs.
+  bool has(const session::FrameworkSummary& one) const;
+  /// Keeps the resources that tell nothing of other groups and tenants.
+  void filter(google::protobuf::RepeatedPtrField<v1::Resource>* list) const;
+};
 
 /// Takes out of a response what is not the project's.
 /// @returns false for a response that has no rule.

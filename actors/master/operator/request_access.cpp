@@ -6,21 +6,9 @@
 #include "actors/master/access/call_access.hpp"
 #include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/framework_names.hpp"
-#include "actors/master/notify/channel_requests.hpp"
-#include "actors/master/operator/node_report_table.hpp"
-#include "actors/master/operator/operator_table.hpp"
 #include "actors/master/operator/project_requests.hpp"
-#include "runtime/base/text_file.hpp"
-#include "runtime/base/words.hpp"
-#include "runtime/contract/guarded_changes.hpp"
-#include "runtime/resources/named_volumes.hpp"
-#include "runtime/resources/role_name.hpp"
 #include "runtime/security/private_values.hpp"
 #include "runtime/validation/framework_roles.hpp"
-
-#include "agora/network/requests.pb.h"
-#include "agora/volume/external_requests.pb.h"
-#include "agora/volume/transfers.pb.h"
 
 #include <algorithm>
 
@@ -30,13 +18,6 @@ namespace {
 
 using session::ToolRequest;
 using session::ToolResponse;
-
-/// Empty for one that is not known, so that tenants learn nothing of it.
-std::string framework_scope(const cluster_state& state,
-                            const v1::FrameworkID& id) {
-  const auto* framework = state.find_framework(id_of<framework_id>(id));
-  return framework != nullptr ? scope_of(framework->info) : "";
-}
 
 template <class List, class Keeps>
 void keep_if(List* list, Keeps keeps) {
@@ -206,118 +187,33 @@ struct response_filter {
   }
 };
 
-session::ListAccess* access_listing_in(ToolRequest& request) {
-  if (request.has_get_secrets())
-    return request.mutable_get_secrets();
-  if (request.has_get_policies())
-    return request.mutable_get_policies();
-  return request.has_get_audit() ? request.mutable_get_audit() : nullptr;
+request_target target_of(const ToolRequest& request,
+                         const cluster_state& state) {
+  if (const auto* row = row_of(request);
+      row != nullptr && row->subject != nullptr)
+    return row->subject(request, state);
+  auto bare = request;
+  bare.clear_id();
+  return {"", bare.ShortDebugString()};
 }
 
 } // namespace
 
-request_target target_of(const ToolRequest& request,
-                         const cluster_state& state) {
-  auto of_framework = [&](const auto& part) {
-    return request_target{framework_scope(state, part.framework_id()),
-                          part.framework_id().value()};
-  };
-  // A role's share is set from above it.
-  auto of_share = [](const auto& part) {
-    return request_target{std::string{parent_role(part.role())},
-                          part.ShortDebugString()};
-  };
-  switch (request.request_case()) {
-    case ToolRequest::kKillTask:
-      return {of_framework(request.kill_task()).role,
-              request.kill_task().task_id().value()};
-    case ToolRequest::kTeardownFramework:
-      return of_framework(request.teardown_framework());
-    case ToolRequest::kExplainFramework:
-      return of_framework(request.explain_framework());
-    case ToolRequest::kGetFrameworkState:
-      return of_framework(request.get_framework_state());
-    case ToolRequest::kPreviewDemand:
-      return request.preview_demand().has_framework_id()
-               ? of_framework(request.preview_demand())
-               : request_target{request.preview_demand().demand().role()};
-    case ToolRequest::kSetWeight:
-      return of_share(request.set_weight());
-    case ToolRequest::kSetQuota:
-      // With force, it could take guarantees from other tenants.
-      return request.set_quota().force()
-               ? request_target{"", request.set_quota().ShortDebugString()}
-               : of_share(request.set_quota());
-    case ToolRequest::kSetSecret:
-      return {request.set_secret().role(),
-              without_mark(request.set_secret().name())
-                + (request.set_secret().has_value() ? "" : " (removed)")};
-    case ToolRequest::kHttps:
-      return {"", https::audit_text(request.https())};
-    case ToolRequest::kSetNetwork: {
-      network::Configure asked;
-      asked.ParseFromString(request.set_network());
-      return {"", asked.ShortDebugString()};
-    }
-    case ToolRequest::kChangeResources:
-      return {role_of_volume_change(request.change_resources().operations()),
-              "change_resources { "
-                + request.change_resources().ShortDebugString() + " }"};
-    case ToolRequest::kGetNotifications:
-    case ToolRequest::kSetNotifications: {
-      auto asked = notify::request_in(request);
-      return {asked.channel().tenant(),
-              ascii_lower(notify::Request::Action_Name(asked.action())) + " "
-                + asked.channel().name()};
-    }
-    case ToolRequest::kSetExternalVolume: {
-      volume::SetExternalVolume asked;
-      asked.ParseFromString(request.set_external_volume());
-      return {asked.role(), ascii_lower(volume::SetExternalVolume::Action_Name(
-                              asked.action()))
-                              + " " + asked.name()};
-    }
-    case ToolRequest::kSetTransfer: {
-      volume::SetTransfer asked;
-      asked.ParseFromString(request.set_transfer());
-      if (const auto* cancelled = state.find_transfer(asked.cancel()))
-        return {cancelled->role(), asked.ShortDebugString()};
-      return {
-        asked.has_drain() || asked.start().empty() ? "" : asked.start(0).role(),
-        asked.ShortDebugString()};
-    }
-    case ToolRequest::kGetRetained:
-      return {request.get_retained().role()};
-    case ToolRequest::kPurgeRetained:
-      return {request.purge_retained().role(),
-              request.purge_retained().ShortDebugString()};
-    case ToolRequest::kGetSecrets:
-      return {request.get_secrets().role()};
-    case ToolRequest::kGetPolicies:
-      return {request.get_policies().role()};
-    case ToolRequest::kGetAudit:
-      return {request.get_audit().role()};
-    case ToolRequest::kIssueCertificate:
-      return {"", join_words({request.issue_certificate().hosts().begin(),
-                              request.issue_certificate().hosts().end()})};
-    case ToolRequest::kRecordCredential:
-      return {"", request.record_credential().id()};
-    case ToolRequest::kSetSsoProvider:
-      return {"", request.set_sso_provider().has_issuer()
-                    ? request.set_sso_provider().issuer()
-                    : "(removed)"};
-    case ToolRequest::kQueryHistory:
-    case ToolRequest::kCopyHistory:
-    case ToolRequest::kEndLogin:
-    case ToolRequest::kCheckToken:
-    case ToolRequest::kAppendAudit:
-      return {};
-    default: {
-      auto bare = request;
-      bare.clear_id();
-      return {"", bare.ShortDebugString()};
-    }
-  }
+std::string framework_scope(const cluster_state& state,
+                            const v1::FrameworkID& id) {
+  const auto* framework = state.find_framework(id_of<framework_id>(id));
+  return framework != nullptr ? scope_of(framework->info) : "";
+}
+
+status access_check::for_subject() const {
+  return authorize(who, row.needs,
+                   row.subject != nullptr ? row.subject(request, state).role
+                                          : "");
+}
+
+status access_check::for_project(bool is_own) const {
+  return is_own ? authorize_in_project(who.get(), row.needs, who->role())
+                : outside_of(project_of(who));
 }
 
 status authorize_request(const principal_ptr& who, ToolRequest& request,
@@ -325,51 +221,14 @@ status authorize_request(const principal_ptr& who, ToolRequest& request,
   const auto* row = row_of(request);
   if (!who)
     return {};
-  if (row == nullptr || doctor::asks_for_logs(request.get_node_reports()))
+  if (row == nullptr)
     return authorize(who, permission::administer);
-  if (project_of(who))
-    return authorize_project_request(*who, row->needs, request, state);
-  if (request.has_https())
-    return https::check_access(who, request.https());
-  if (auto* listing = access_listing_in(request);
-      listing != nullptr && listing->role().empty())
-    listing->set_role(who->role());
-  if (request.has_get_notifications() || request.has_set_notifications()) {
-    if (notify::is_for_notifier(request))
-      return fail(errc::permission_denied, "only the leader itself asks this");
-    auto asked = notify::request_in(request);
-    if (asked.channel().tenant().empty())
-      asked.mutable_channel()->set_tenant(who->role());
-    asked.SerializeToString(request.has_get_notifications()
-                              ? request.mutable_get_notifications()
-                              : request.mutable_set_notifications());
-  }
-  // The cursor of a short page would name what the answer omits.
-  if (request.has_get_roles() && !who->role().empty())
-    request.mutable_get_roles()->mutable_page()->clear_limit();
-  if (request.has_get_frameworks() && !who->role().empty())
-    request.mutable_get_frameworks()->mutable_page()->clear_limit();
-  auto confine = [&](auto& query) {
-    if (!is_within_role(query.within_role(), who->role()))
-      query.set_within_role(who->role());
-  };
-  if (request.has_get_tasks())
-    confine(*request.mutable_get_tasks());
-  if (request.has_get_demands())
-    confine(*request.mutable_get_demands());
-  if (request.has_preview_demand() && !who->role().empty()) {
-    auto& demand = *request.mutable_preview_demand()->mutable_demand();
-    if (demand.role().empty() || demand.role() == "*")
-      demand.set_role(who->role());
-    if (auto denied = authorize(who, permission::view, demand.role()))
-      return denied;
-  }
-  auto bad = authorize(
-    who, request.check_token().has_token() ? permission::serve : row->needs,
-    target_of(request, state).role);
-  return bad
-           ? bad
-           : authorize_guarantees(who, state, request.set_quota().guarantees());
+  const access_check check{who, request, state, *row};
+  if (auto project = project_of(who))
+    return row->for_project != nullptr ? row->for_project(check)
+                                       : outside_of(project);
+  return row->authorize != nullptr ? row->authorize(check)
+                                   : check.for_subject();
 }
 
 status authorize_without_leader(const session::Principal& who,

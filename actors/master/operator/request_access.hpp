@@ -3,21 +3,29 @@
 #pragma once
 
 #include "actors/master/access/cluster_authority.hpp"
-
-#include "agora/session/tool.pb.h"
+#include "actors/master/operator/operator_table.hpp"
 
 namespace agora {
 
-/// What a request is about.
-struct request_target {
-  /// Empty: the whole cluster.
-  std::string role = {};
-  /// For the audit log; never a secret.
-  std::string text = {};
+/// A request before the rules of its row.
+struct access_check {
+  /// Never null.
+  const principal_ptr& who;
+  session::ToolRequest& request;
+  const cluster_state& state;
+  const operator_row& row;
+
+  /// Requires the row's permission for the role of its subject.
+  status for_subject() const;
+
+  /// Requires it of a project's token, and that the subject `is_own`.
+  status for_project(bool is_own = true) const;
 };
 
-request_target target_of(const session::ToolRequest& request,
-                         const cluster_state& state);
+/// The role that a framework lies in. Empty for one that is not known, so that
+/// tenants learn nothing of it.
+std::string framework_scope(const cluster_state& state,
+                            const v1::FrameworkID& id);
 
 /// Authorizes an operator request by its row, and limits it to what `who` may
 /// see.

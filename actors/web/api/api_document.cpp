@@ -75,12 +75,14 @@ public:
       json_value item = paths[path].members();
       paths.set(path, item.set(ascii_lower(route.method()), operation(route)));
     }
+    json_array internal;
+    for (const auto& row : operator_table())
+      if (row.is_internal)
+        internal.emplace_back(std::string{row.name});
     return document.set("info", document.take("info").set("version", version))
       .set("paths", std::move(paths))
       .set("components", components.set("schemas", std::move(schemas_)))
-      .set("x-internal-rows", to_json_array(internal_rows(), [](auto row) {
-             return std::string{row};
-           }));
+      .set("x-internal-rows", std::move(internal));
   }
 
 private:

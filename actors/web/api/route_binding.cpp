@@ -159,13 +159,9 @@ const field_type* plain_field(const field_type* field) {
 }
 
 std::vector<std::string> switches_of(const api_route& route) {
-  std::vector<std::string> names;
+  auto names = split_words(route.switches, " ");
   if (const auto* row = row_of(route); row != nullptr && row->has_forecast)
     names.emplace_back("dry_run");
-  if (route.row == "set_secret" || route.row == "revoke")
-    names.emplace_back("force");
-  if (route.row == "set_secret" && route.method() == "PUT")
-    names.emplace_back("only_new");
   return names;
 }
 

@@ -38,8 +38,11 @@ std::map<std::string, ToolRequest> every_request() {
   return all;
 }
 
-request_names allowed_to(Principal::Level level, const std::string& role = {}) {
+request_names allowed_to(Principal::Level level, const std::string& role = {},
+                         const std::string& project = {}) {
   auto who = std::make_shared<Principal>();
+  if (!project.empty())
+    who->set_project(project);
   who->set_level(level);
   who->set_role(role);
   request_names allowed;
@@ -104,6 +107,16 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
         "leave_cluster", "record_credential"})
     EXPECT_TRUE(of_admin.insert(only_for_nodes).second);
   EXPECT_EQ(of_admin.size(), every_request().size());
+}
+
+TEST(OperatorAccess, AProjectsTokenHasTheseRequestsAndNoOthers) {
+  EXPECT_EQ(
+    allowed_to(Principal::OPERATOR, "victim", "/shop"),
+    (request_names{"check_token", "get_agents", "get_demands",
+                   "get_external_volumes", "get_frameworks", "get_masters",
+                   "get_network", "get_policies", "get_reservations",
+                   "get_roles", "get_secrets", "get_status", "get_tasks",
+                   "get_transfers", "get_volumes", "query_history"}));
 }
 
 TEST(OperatorAccess, NoPrincipalReadsTheSecretsOfChannels) {
