@@ -31,7 +31,7 @@ status cluster_access::check_deadline() const {
   if (std::chrono::steady_clock::now() < deadline)
     return {};
   return fail(errc::limit_reached, "this takes too long for a master; name a "
-                                   "smaller group, or use the admin tool");
+                                   "smaller group");
 }
 
 result<std::string> absolute_id(const std::string& text) {

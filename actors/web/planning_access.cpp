@@ -165,9 +165,8 @@ private:
   result<http_response> send(const std::string& origin, http_request request) {
     if (std::chrono::steady_clock::now() > own_->deadline
         || own_->bytes > planning_bytes_limit)
-      return fail(errc::limit_reached,
-                  "the schedulers' answers take over 10 s or 64 MiB; the "
-                  "admin tool has no such limit");
+      return fail(errc::limit_reached, "the schedulers' answers take over 10 s "
+                                       "or 64 MiB; name a smaller group");
     auto options = with_credentials({}, ticket_);
     options.timeout = planning_answer_timeout;
     options.body_bytes = planning_answer_bytes;

@@ -62,6 +62,14 @@ class LeaderPlansTest(VolumeTest):
         self.assertEqual(self.run_tool("app", "list").returncode, 3)
         self.decide_all()
 
-    def test_the_tool_decides_without_the_leaders_http_port(self):
+    def test_the_tool_decides_nothing_without_the_leaders_http_port(self):
         self.block(self.cluster.http["master1"])
-        self.decide_all()
+        refused = self.run_tool("volume", "move", "/db")
+        self.assertEqual(refused.returncode, 3)
+        self.assertIn(self.cluster.http["master1"], refused.stderr)
+        self.assertEqual(self.volumes(self.other(self.node_of("/db"))), [])
+
+    def test_a_scheduler_may_be_named_by_its_url(self):
+        done = self.run_tool("advise", f"--services=http://{self.services}")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(json.loads(done.stdout)["advice"][0]["id"], "/db")

@@ -17,24 +17,24 @@ struct planning_call {
   bool is_change = false;
 };
 
-/// Has the leader decide, so that the tool's release does not matter. Only its
-/// answer and its errc::conflict are final, and errc::timeout for a change.
-/// @returns false if the caller must plan with actors/planning itself: the
-///          leader has no HTTP port, is at a limit, or has refused a field,
-///          which the tool then names by its flag.
-result<bool> plan_at_leader(const tool_settings& tool, cluster_client& masters,
-                            const planning_call& call,
-                            google::protobuf::Message& answer);
+/// Has the leader decide, so that there is one judge whatever the tool's
+/// release. While the leader or a scheduler is away, it asks again until the
+/// tool's timeout.
+/// @returns the leader's refusal; errc::invalid_config for one of a field.
+status plan_at_leader(const tool_settings& tool, cluster_client& masters,
+                      const planning_call& call,
+                      google::protobuf::Message& answer);
 
-/// The leader's answer, or else that of `plan_here`.
-template <class Answer, class Planner>
-result<Answer> planned(const tool_settings& tool, cluster_client& masters,
-                       const planning_call& call, Planner plan_here) {
-  Answer answer;
-  auto is_planned = plan_at_leader(tool, masters, call, answer);
-  if (!is_planned)
-    return is_planned.error();
-  return *is_planned ? result<Answer>{std::move(answer)} : plan_here();
-}
+/// A service scheduler, as the leader's planners take it. At most one is set.
+struct scheduler_name {
+  std::string tenant;
+  std::string services;
+};
+
+/// The scheduler that --tenant and --services mean. The leader follows no URL
+/// of a client, so the scheduler at a URL is asked who it is.
+result<scheduler_name> name_scheduler(const tool_settings& tool,
+                                      cluster_client& masters,
+                                      const std::string& services);
 
 } // namespace agora

@@ -2,11 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/advise/advise_command.hpp"
 
-#include "actors/planning/sizes/size_survey.hpp"
+#include "actors/planning/cluster_access.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/history_report/typed_time.hpp"
 #include "runtime/node/command_line.hpp"
-#include "tools/agora/client/planning_access.hpp"
 #include "tools/agora/client/planning_client.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/advise/advice_view.hpp"
@@ -69,25 +68,21 @@ tool_exit advise_sizes(const tool_settings& tool, const app_settings& app,
       && (app.wait || app.force || app.dry_run || app.rollback_after))
     return report(
       fail(errc::invalid_config, "the flags of a deployment need --apply"));
+  cluster_client masters{tool.masters, tool.timeout};
+  auto scheduler = name_scheduler(tool, masters, app.services);
+  if (!scheduler)
+    return report(scheduler.error());
   planning::AdviceRequest asked;
   asked.set_id(app.id);
   asked.set_since(flags.since);
   asked.set_time_zone(history::local_zone_name());
   asked.set_min_days(flags.min_days);
-  asked.set_tenant(tool.tenant);
-  asked.set_services(app.services);
-  cluster_client masters{tool.masters, tool.timeout};
-  auto rows = planned<planning::Advice>(
-    tool, masters, {"advice", asked}, [&]() -> result<planning::Advice> {
-      auto own = advise_sizes(access_of(tool, masters, app.services), asked);
-      if (!own)
-        return own.error();
-      return planning::describe_advice(*own);
-    });
-  if (!rows)
-    return report(rows.error());
-  return flags.apply ? apply_advice(tool, app, *rows)
-                     : print_advice(tool, *rows);
+  asked.set_tenant(scheduler->tenant);
+  asked.set_services(scheduler->services);
+  planning::Advice rows;
+  if (auto bad = plan_at_leader(tool, masters, {"advice", asked}, rows))
+    return report(bad);
+  return flags.apply ? apply_advice(tool, app, rows) : print_advice(tool, rows);
 }
 
 } // namespace

@@ -73,37 +73,25 @@ struct rebalance_call {
   cluster_client masters{tool.masters, tool.timeout};
   planning::cluster_access cluster = access_of(tool, masters, app.services);
 
-  planning::RebalanceRequest request_for(const std::string& id) const {
+  /// An app keeps the plan that it has, so a repeat does no harm.
+  result<planning::Rebalance> ask_leader(const std::string& id) {
+    auto scheduler = name_scheduler(tool, masters, app.services);
+    if (!scheduler)
+      return scheduler.error();
     planning::RebalanceRequest asked;
     asked.set_id(id);
-    asked.set_tenant(tool.tenant);
-    asked.set_services(app.services);
+    asked.set_tenant(scheduler->tenant);
+    asked.set_services(scheduler->services);
     asked.set_dry_run(app.dry_run);
-    return asked;
+    planning::Rebalance planned;
+    if (auto bad = plan_at_leader(tool, masters, {"rebalance", asked}, planned))
+      return bad;
+    return planned;
   }
 
-  result<planning::Rebalance> preview(const std::string& id) {
-    return planned<planning::Rebalance>(
-      tool, masters, {"rebalance", request_for(id)},
-      [&]() -> result<planning::Rebalance> {
-        auto plans = plan_rebalance(cluster, id);
-        if (!plans)
-          return plans.error();
-        return planning::describe_rebalance(*plans, id);
-      });
-  }
-
-  /// An app keeps the plan that it has, so a lost answer does no harm.
   result<service::MovePlans> start(const std::string& id) {
-    planning::Rebalance started;
-    auto is_planned
-      = plan_at_leader(tool, masters, {"rebalance", request_for(id)}, started);
-    if (!is_planned || *is_planned)
-      return is_planned ? plans_of(started, cluster.apps, id)
-                        : is_planned.error();
-    auto plans = plan_rebalance(cluster, id);
-    auto bad = plans ? start_rebalance(cluster.apps, id, *plans) : status{};
-    return bad ? bad : plans;
+    auto started = ask_leader(id);
+    return started ? plans_of(*started, cluster.apps, id) : started.error();
   }
 
   result<service::MovePlans> run(const std::string& id) {
@@ -189,7 +177,7 @@ tool_exit rebalance_apps(const tool_settings& tool, const app_settings& app) {
   // The scheduler says that a malformed id does not exist.
   auto id = app.id.starts_with('/') ? app.id : "/" + app.id;
   rebalance_call call{tool, app};
-  auto found = app.dry_run ? call.preview(id) : run_rebalance(call, id);
+  auto found = app.dry_run ? call.ask_leader(id) : run_rebalance(call, id);
   if (!found)
     return report(found.error());
   auto printed = show_answer(tool, rebalance_as_json(*found), rebalance_view);

@@ -98,6 +98,21 @@ std::string drill_view(const drill::Report& found, bool colour) {
   return text;
 }
 
+/// The leader limits a drill's time and memory, and runs one at a time. The
+/// largest clusters need a drill most, so such a one runs here.
+result<drill::Report> run_drill(const tool_settings& tool,
+                                cluster_client& leader,
+                                const planning::DrillRequest& asked) {
+  drill::Report found;
+  auto bad = plan_at_leader(tool, leader, {"drill", asked}, found);
+  if (!bad)
+    return found;
+  if (code_of(bad) != errc::limit_reached && code_of(bad) != errc::timeout)
+    return bad;
+  auto input = survey_drill(access_of(tool, leader), asked);
+  return input ? judge_drill(std::move(*input)) : input.error();
+}
+
 tool_exit print_drill(const tool_settings& tool, const drill_settings& with) {
   if (auto bad = validate_drill_flags(with))
     return report(bad);
@@ -107,10 +122,7 @@ tool_exit print_drill(const tool_settings& tool, const drill_settings& with) {
   auto asked = drill_request(tool, with);
   if (!asked)
     return report(asked.error());
-  auto found = planned<drill::Report>(tool, leader, {"drill", *asked}, [&] {
-    auto input = survey_drill(access_of(tool, leader), *asked);
-    return input ? judge_drill(std::move(*input)) : input.error();
-  });
+  auto found = run_drill(tool, leader, *asked);
   if (!found)
     return report(found.error());
   auto printed = tool.json()

@@ -22,12 +22,11 @@ std::string volumes_text(const cluster::Transfer& transfer) {
 result<volume::TransferList> start_moves(const tool_settings& tool,
                                          cluster_client& masters,
                                          const planning::MoveRequest& asked) {
-  return planned<volume::TransferList>(
-    tool, masters, {"moves", asked, !asked.dry_run()}, [&] {
-      auto change = plan_move(access_of(tool, masters), asked);
-      return change ? set_transfer(masters, *change, asked.dry_run())
-                    : change.error();
-    });
+  volume::TransferList started;
+  if (auto bad = plan_at_leader(tool, masters,
+                                {"moves", asked, !asked.dry_run()}, started))
+    return bad;
+  return started;
 }
 
 result<cluster::Transfer> start_transfer(const tool_settings& tool,
