@@ -201,17 +201,8 @@ unique_fd image_cache::try_lock(const std::string& name) const {
                                                        : unique_fd{};
 }
 
-std::string image_cache::usable_digest_of(const std::string& name) const {
-  auto digest = digest_of(name);
-  // What an agent has pulled before it had partitions, it pulled with its
-  // login.
-  if (digest.empty() && has_agent_login_)
-    digest = image_cache{root_.parent_path()}.digest_of(name);
-  return digest;
-}
-
 bool image_cache::lease(const std::string& name, const std::string& key) const {
-  auto digest = usable_digest_of(name);
+  auto digest = digest_of(name);
   return !digest.empty() && !insert({}, digest, name, key);
 }
 

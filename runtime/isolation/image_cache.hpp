@@ -63,9 +63,6 @@ public:
   /// Empty if the name is unknown.
   std::string digest_of(const std::string& name) const;
 
-  /// That of the image which lease() would take; empty for none.
-  std::string usable_digest_of(const std::string& name) const;
-
   /// Gives the container the image of that name. False if there is none.
   bool lease(const std::string& name, const std::string& key) const;
 

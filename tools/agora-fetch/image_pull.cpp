@@ -142,11 +142,9 @@ private:
   std::string stand_in() const {
     if (!plan_.resolves_tag || plan_.always_pulls)
       return {};
-    // The partition's own images are newer than those from before it.
-    for (auto find : {&image_cache::digest_of, &image_cache::usable_digest_of})
-      for (const auto& name : {name_, plan_.reference})
-        if (!(cache_.*find)(name).empty())
-          return name;
+    for (const auto& name : {name_, plan_.reference})
+      if (!cache_.digest_of(name).empty())
+        return name;
     return {};
   }
 
