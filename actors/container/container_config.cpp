@@ -133,6 +133,35 @@ container_options options_of(const v1::ContainerInfo& info) {
   return options ? std::move(*options) : container_options{};
 }
 
+/// Whether it is "APP.instance-UUID.NAME".
+bool is_id_of_instance(const std::string& task) {
+  constexpr std::string_view mark = ".instance-";
+  constexpr size_t uuid_bytes = 36;
+  auto at = task.rfind(mark);
+  return at != std::string::npos
+         && task.find('.', at + 1) == at + mark.size() + uuid_bytes;
+}
+
+/// Settles the name under which the data in its image's VOLUMEs is retained.
+void name_image_data(const v1::FrameworkInfo& framework,
+                     const v1::TaskInfo& task, container_config& config) {
+  auto& wanted = config.options.image_volumes;
+  // The instances that a scheduler of 0.24 has launched have data too.
+  if (has_image(task.container()) && !task.container().has_image_volumes()
+      && !is_mesos_compatible(framework) && is_id_of_instance(config.task))
+    wanted.set_name(config.task);
+  if (wanted.name().empty())
+    return;
+  // With a persistent volume, its successor is whichever task has that next.
+  std::set<std::string> volumes;
+  for (const auto& tag : volumes_in(task.resources()))
+    if (!tag.is_shared())
+      volumes.insert(tag.volume()->id);
+  if (!volumes.empty())
+    wanted.set_name(*volumes.begin()
+                    + (config.in_task_group ? "." + task.name() : ""));
+}
+
 bool isolates_all(const v1::FrameworkInfo& framework) {
   return is_mesos_compatible(framework)
          || is_capable(framework, v1::FrameworkInfo::Capability::ISOLATED);
@@ -264,6 +293,7 @@ configure_task(const v1::FrameworkInfo& framework,
   add_volume_data(task, config);
   if (!group.empty())
     join_task_group(executor, config);
+  name_image_data(framework, task, config);
   if (task.has_volume_work())
     add_volume_work(task.volume_work(), agent, container, config);
   auto start

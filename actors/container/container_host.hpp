@@ -140,6 +140,12 @@ public:
   virtual void discard_files(const container_id&) {
   }
 
+  /// Makes `clean_up` retain what it writes to the VOLUMEs of its image, also
+  /// after a reboot. For a container that an older agent may have started.
+  virtual status note_image_data(const container_start&) {
+    return {};
+  }
+
   /// Deletes the files that no successor has come for. May take long.
   virtual status expire_kept_files() {
     return {};

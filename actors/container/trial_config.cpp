@@ -19,6 +19,7 @@ void cut_off(container_start& copy) {
   options.privileged = options.shares_pids = false;
   options.shares_ipc = false;
   options.csi_driver.clear();
+  options.image_volumes.Clear();
   std::erase_if(options.volumes, [](const volume_option& one) {
     return one.source != tmpfs && one.source != secret
            && (one.source != sandbox

@@ -204,6 +204,19 @@ status check_whole(const container_options& options) {
   return {};
 }
 
+/// The agent stores the name as a line of a link, and reports it.
+status check_retained_names(const v1::ImageVolumes& volumes) {
+  constexpr size_t name_bytes = 2048;
+  constexpr int former_names_limit = 8;
+  const auto& name = volumes.name();
+  return name.size() > name_bytes
+             || name.find_first_of("\n\0", 0, 2) != std::string::npos
+             || volumes.former_names_size() > former_names_limit
+           ? bad_container("image_volumes takes a name of one line and 2048 "
+                           "bytes, and 8 former ones")
+           : status{};
+}
+
 } // namespace
 
 result<capability_set> parse_capability(std::string_view name) {
@@ -321,6 +334,9 @@ result<container_options> read_container(const v1::ContainerInfo& info) {
     return bad_container("docker_rules need an image, and docker_defaults");
   if (info.has_docker_rules())
     options.docker_rules = info.docker_rules();
+  options.image_volumes = info.image_volumes();
+  if (auto err = check_retained_names(options.image_volumes))
+    return err;
   options.rlimits = info.rlimit_info();
   if (info.has_tty_info())
     options.terminal = info.tty_info();

@@ -111,6 +111,7 @@ struct container_options {
   /// The CSI driver that it is, which makes it privileged.
   std::string csi_driver;
 
+  v1::ImageVolumes image_volumes;
   std::optional<v1::DockerRules> docker_rules;
   /// Without those rules, these two always hold.
   bool wants_init = false;

@@ -28,6 +28,8 @@ void send_usage(agent_ptr self, const session::ContainerList& measured) {
     if (used.has_mem_rss_bytes())
       task.set_mem_bytes(used.mem_rss_bytes());
     *task.mutable_unkept_paths() = one.unkept_paths();
+    if (one.retains_unkept())
+      task.set_retains_unkept(true);
     if (one.has_is_unwritten())
       task.set_is_unwritten(one.is_unwritten());
     if (one.has_listeners())

@@ -7,6 +7,7 @@
 #include "actors/agent/containerizer/csi_volumes.hpp"
 #include "actors/agent/containerizer/disk_limits.hpp"
 #include "actors/agent/containerizer/exclusive_ports.hpp"
+#include "actors/agent/containerizer/host_cleanup.hpp"
 #include "actors/agent/containerizer/launch_progress.hpp"
 #include "actors/agent/containerizer/process/process_spec.hpp"
 #include "actors/agent/containerizer/process/tenant_program.hpp"
@@ -124,6 +125,15 @@ void reattach_container(containerizer_ptr self, container_reattach what,
           || start.config->confinement.has_tenant());
   watch_csi_driver(self, start);
   guard_ports(self, start);
+  // Not only at its end, when a full disk may refuse the note.
+  if (has_files && !start.config->options.image_volumes.name().empty())
+    on_host(
+      self, state.quick_jobs,
+      [start](container_host& host) {
+        note_image_data(host, start);
+        return status{};
+      },
+      [](const status&) {});
   state.volumes.hold(id, locks_of(self, start));
   state.containers
     .insert_or_assign(id, held_container{{id, {.host_files = has_files}},

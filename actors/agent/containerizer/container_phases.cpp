@@ -32,13 +32,14 @@ void refuse_unkept(containerizer_ptr self, const container_id& id,
                    const std::vector<std::string>& paths) {
   auto cause = make_cause(v1::TaskCause::UNKEPT_VOLUME);
   cause.mutable_unkept_paths()->Assign(paths.begin(), paths.end());
-  phase_failed(self, id,
-               "cannot start: a release would lose the data in its image's "
-               "VOLUME "
-                 + paths.front()
-                 + "; mount a volume there, as `agora up --pull` does, or set "
-                   "dockerRules.discardVolumes",
-               false, cause);
+  phase_failed(
+    self, id,
+    "cannot start: a release would lose the data in its image's "
+    "VOLUME "
+      + paths.front()
+      + "; mount a volume there, as `agora app restart` or `agora up "
+        "--pull` does, or set discardVolumes",
+    false, cause);
 }
 
 void send_container_events(containerizer_ptr self) {

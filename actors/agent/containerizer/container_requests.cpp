@@ -223,7 +223,10 @@ void list_containers(containerizer_ptr self,
     if ((which.what.config || !which.owner) && !only_pulls(which)
         && (only.empty() || only.contains(id.text()))
         && !authorize_for(self, request, permission::view_metrics, id)) {
-      *list.add_containers() = summary_of(self, which);
+      auto& summary = *list.add_containers() = summary_of(self, which);
+      if (!only.empty() && which.what.config
+          && !which.what.config->options.image_volumes.name().empty())
+        summary.set_retains_unkept(true);
       // The shim of an ended container may run another one by now.
       shims[id.text()] = which.end ? process_identity{} : which.process.shim;
       if (!only.empty() && !which.what.volumes.empty() && which.what.config) {

@@ -18,12 +18,20 @@ constexpr int clean_up_doublings = 8;
 
 } // namespace
 
+void note_image_data(container_host& host, const container_start& what) {
+  if (auto err = host.note_image_data(what))
+    logfmt::warn("data of an image not protected container={} reason={}",
+                 what.container.text(), describe(err));
+}
+
 void clean_up_ended(containerizer_ptr self, const held_container& which,
                     const lane_slot& lane) {
   const auto& id = which.what.container;
   on_host(
     self, lane,
-    [id, is_full = which.machine.has_exceeded_disk()](container_host& host) {
+    [id, what = which.what,
+     is_full = which.machine.has_exceeded_disk()](container_host& host) {
+      note_image_data(host, what);
       // With these files, each successor would exceed the limit too.
       if (is_full)
         host.discard_files(id);

@@ -6,6 +6,9 @@
 
 namespace agora {
 
+/// See container_host::note_image_data. It only logs a failure. Blocks.
+void note_image_data(container_host& host, const container_start& what);
+
 /// Removes what the host has of a container that is over.
 /// @param networks Names its networks, if they are known, for a lane of their
 /// own.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/agent/isolation ACTORS
   SOURCES confinement.cpp container_groups.cpp host_probe.cpp host_view.cpp
-          image_conventions.cpp
+          image_conventions.cpp image_data.cpp image_trees.cpp
           kept_files.cpp isolation_planner.cpp isolation_settings.cpp
           container_images.cpp
           linux_host.cpp name_files.cpp device_planner.cpp

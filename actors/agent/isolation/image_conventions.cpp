@@ -48,21 +48,34 @@ bool starts_in_root(const container_start& what,
     });
 }
 
+std::vector<std::string> unmounted_volumes(const container_options& options,
+                                           const image_defaults& defaults) {
+  auto paths = defaults.volumes;
+  std::erase_if(paths, [&](const std::string& path) {
+    return std::ranges::any_of(
+      options.volumes, [&](const volume_option& mount) {
+        return mount.to.starts_with('/') && path_within(path, mount.to);
+      });
+  });
+  return paths;
+}
+
 std::vector<std::string> unkept_volumes(const container_options& options,
                                         const image_defaults& defaults) {
   // They travel in a status update.
   constexpr size_t paths_limit = 17;
-  std::vector<std::string> paths;
-  if (!options.docker_rules || !options.docker_rules->needs_volumes())
-    return paths;
-  for (const auto& path : defaults.volumes)
-    if (paths.size() < paths_limit
-        && std::ranges::none_of(
-          options.volumes, [&](const volume_option& mount) {
-            return mount.to.starts_with('/') && path_within(path, mount.to);
-          }))
-      paths.push_back(path);
+  if (!options.image_volumes.needs_mounts()
+      && !(options.docker_rules && options.docker_rules->needs_volumes()))
+    return {};
+  auto paths = unmounted_volumes(options, defaults);
+  paths.resize(std::min(paths.size(), paths_limit));
   return paths;
+}
+
+bool mounts_whole_volume(const volume_option& mount, const resource_tag& tag) {
+  return mount.source == volume_option::kind::sandbox
+         && mount.to.starts_with('/')
+         && path_within(mount.from, tag.volume()->container_path) == ".";
 }
 
 void use_docker_variables(provisioned_container& made) {
@@ -95,12 +108,13 @@ status adapt_volumes(const container_start& what,
                      const std::filesystem::path& work_dir) {
   for (const auto& tag : what.volumes)
     for (const auto& mount : what.config->options.volumes) {
-      if (mount.source != volume_option::kind::sandbox
-          || !mount.to.starts_with('/')
-          || path_within(mount.from, tag.volume()->container_path) != ".")
+      if (!mounts_whole_volume(mount, tag))
         continue;
       auto path = volume_directory(work_dir, tag);
-      if (what.config->docker_defaults) {
+      if (what.config->docker_defaults
+          || std::ranges::count(
+               what.config->options.image_volumes.copied_paths(), mount.to)
+               > 0) {
         const auto& rules = what.config->options.docker_rules;
         auto copies
           = !rules || std::ranges::count(rules->no_copy_paths(), mount.to) == 0;

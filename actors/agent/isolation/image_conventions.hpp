@@ -30,8 +30,14 @@ status adapt_volumes(const container_start& what,
                      const std::filesystem::path& image,
                      const std::filesystem::path& work_dir);
 
-/// With DockerRules.needs_volumes: the VOLUMEs whose data would end with the
-/// container.
+/// Whether `mount` has all of the volume `tag`, at an absolute path.
+bool mounts_whole_volume(const volume_option& mount, const resource_tag& tag);
+
+/// The VOLUMEs whose data goes to the overlay.
+std::vector<std::string> unmounted_volumes(const container_options& options,
+                                           const image_defaults& defaults);
+
+/// The first of those, if the container must not start with any.
 std::vector<std::string> unkept_volumes(const container_options& options,
                                         const image_defaults& defaults);
 

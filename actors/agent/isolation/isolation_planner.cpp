@@ -366,6 +366,9 @@ isolation_planner::plan(const container_start& what,
     add_image_mounts(options, spec);
     if (options.docker_rules)
       add_docker_rules(config, facts_, spec);
+    spec.docker.keeps_files
+      |= !options.image_volumes.name().empty()
+         && !unmounted_volumes(options, provisioned.image).empty();
   }
   // Before the volumes, so that no link of an image leads a target into them.
   add_gpu_edits(settings_.gpus, what, spec);

@@ -16,6 +16,7 @@
 #include "actors/agent/isolation/external_mounts.hpp"
 #include "actors/agent/isolation/host_probe.hpp"
 #include "actors/agent/isolation/image_conventions.hpp"
+#include "actors/agent/isolation/image_data.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
 #include "actors/agent/isolation/kept_files.hpp"
 #include "actors/agent/network/task_attachment.hpp"
@@ -256,13 +257,14 @@ public:
       if (auto err = make_backup_files(
             work_dir_, what, !support().missing().contains("namespaces")))
         return err;
-    if (auto err = prepare_volumes(what, work_dir_))
-      return err;
-    if (auto err = adapt_volumes(what, images_.lease_of(what.container.text()),
-                                 work_dir_))
-      return err;
     const auto& key = what.container.text();
     if (auto err = kept_.take(what, images_.lease_of(key)))
+      return err;
+    if (auto err = data_.take(what))
+      return err;
+    if (auto err = prepare_volumes(what, work_dir_))
+      return err;
+    if (auto err = adapt_volumes(what, images_.lease_of(key), work_dir_))
       return err;
     if (auto err = builds_.take(what))
       return err;
@@ -301,6 +303,10 @@ public:
     kept_.disown(container);
   }
 
+  status note_image_data(const container_start& what) override {
+    return data_.note(what);
+  }
+
   status expire_kept_files() override {
     status failed;
     auto expired = kept_.expire(std::chrono::system_clock::now());
@@ -312,12 +318,16 @@ public:
   }
 
   status clean_up(const container_id& container) override {
-    kept_.put_back(container);
+    auto unretained = data_.retain(container);
+    // Kept files expire, so they must not include the data.
+    if (!unretained)
+      kept_.put_back(container);
     if (builds_.put_back(container))
       has_new_build_cache_ = true;
     if (auto err = remove_backup_files(work_dir_, container))
       return err;
-    return groups_.leave(container.text());
+    auto err = groups_.leave(container.text());
+    return err ? err : unretained;
   }
 
   status remove_files(const container_id& container) override {
@@ -449,6 +459,7 @@ private:
   isolation_planner planner_;
   fs::path work_dir_;
   kept_files kept_{work_dir_};
+  image_data data_{work_dir_};
   build_caches builds_{work_dir_, planner_.settings()};
   std::atomic<bool> has_new_build_cache_ = false;
   std::atomic<bool> has_csi_root_

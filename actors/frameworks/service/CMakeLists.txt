@@ -43,7 +43,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           placement/spec_needs.cpp placement/task_builder.cpp
           deployment/pull_handler.cpp
           deployment/trial_handler.cpp deployment/unreachable_planner.cpp
-          state/restart_rules.cpp
+          state/restart_rules.cpp state/predecessor.cpp
           state/service_goal.cpp deployment/size_guard.cpp
           recovery/adoption_handler.cpp recovery/orphan_finder.cpp
           recovery/inferred_instance.cpp state/missing_agents.cpp

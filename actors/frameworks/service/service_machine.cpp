@@ -291,10 +291,6 @@ void service_machine::converge(service_entry& service) {
   }
   wake(service,
        pulls.hold_kills(service, goal, plan, !balancers.is_suspended()));
-  if (unkept.awaits_readings(service, plan.kill)) {
-    plan.kill.clear();
-    wake(service, (context.now / held_release_pause + 1) * held_release_pause);
-  }
   auto wish = limit_launches(service, goal, plan);
 
   for (const auto& id : plan.kill)

@@ -83,7 +83,7 @@ struct service_parts {
   release_handler releases{context, deployments};
   variable_table variables{context.commits};
   size_guard sizes{context, deployments};
-  unkept_guard unkept{context, deployments};
+  unkept_guard unkept{context};
   cluster_directory directory{context};
   adoption_handler adoptions{context, deployments, instances};
   orphan_finder orphans{context, instances, reservations, adoptions};

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/autoscale/unkept_table.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/service/model/image_volumes.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "runtime/base/words.hpp"
 
@@ -23,13 +24,6 @@ bool keeps_data_of_image(const service_entry& service) {
          && (!container.docker().image().empty()
              || std::ranges::any_of(spec->pod().containers(),
                                     &Container::has_image));
-}
-
-bool discards_volumes(const App& app) {
-  // `agora up` sets the latter by itself, for every service that rolls.
-  return app.discard_volumes()
-         || (app.docker_rules().discard_volumes()
-             && !app.labels().contains("compose.project"));
 }
 
 bool minds_unkept_data(const service_entry& service) {
@@ -63,12 +57,6 @@ unkept_table::paths_of(const std::string& id, const instance& which) const {
   return nullptr;
 }
 
-bool unkept_table::knows(const std::string& id, const instance& which) const {
-  return std::ranges::any_of(which.record.tasks(), [&](const auto& task) {
-    return by_task_.contains(task_id_of(id, task));
-  });
-}
-
 std::string unkept_table::problem_of(const service_entry& service) const {
   if (!minds_unkept_data(service))
     return {};
@@ -76,7 +64,7 @@ std::string unkept_table::problem_of(const service_entry& service) const {
     if (const auto* paths = paths_of(id, which))
       return "it writes to " + join_words(*paths, " and ")
              + ", a VOLUME of its image that no volume covers; that data is in "
-               "no backup of files, and is lost when the task ends";
+               "no backup of files, and stays behind when the task moves";
   return {};
 }
 

@@ -9,15 +9,12 @@ namespace agora::service {
 /// Whether it has an image, and mounts a volume to keep data in.
 bool keeps_data_of_image(const service_entry& service);
 
-/// Whether its user has said that data in the image's VOLUMEs may go.
-bool discards_volumes(const App& app);
-
 /// Whether what it writes to an uncovered VOLUME of its image matters.
 bool minds_unkept_data(const service_entry& service);
 
 /// The VOLUMEs of their images that tasks have written to, although nothing is
-/// mounted there. That is what a mistyped mount path looks like, and the data
-/// ends with the task. The agents report them with the tasks' usage.
+/// mounted there. That is what a mistyped mount path looks like, and no backup
+/// has the data. The agents report them with the tasks' usage.
 class unkept_table {
 public:
   void take(const v1::Usage& answer, timestamp now);
@@ -29,9 +26,6 @@ public:
   const std::vector<std::string>* paths_of(const std::string& id,
                                            const instance& which) const;
 
-  /// Whether an agent has reported on any of the instance's tasks.
-  bool knows(const std::string& id, const instance& which) const;
-
   /// "it writes to /data, ..."; empty if all is well.
   std::string problem_of(const service_entry& service) const;
 
@@ -39,9 +33,7 @@ public:
   bool is_pending(const service_entry& service, timestamp now) const;
 
   static constexpr const char* remedy
-    = "Copy the data out with `agora cp`, and mount a volume there. That "
-      "release, like any other, needs `discardVolumes: true`. Remove that key "
-      "afterwards.";
+    = "Mount a volume there, or set `discardVolumes: true` if the data may go.";
 
 private:
   struct reading {

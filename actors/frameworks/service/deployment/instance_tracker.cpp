@@ -11,6 +11,7 @@
 #include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "actors/frameworks/service/model/instance_network.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
+#include "actors/frameworks/service/state/predecessor.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/stored_wording.hpp"
@@ -213,6 +214,7 @@ void instance_tracker::apply(service_entry& service, const task_name& name,
       service.agents->is_outdated = true;
     if (record.has_container() && record.has_started_at() && !record.stopping())
       service.ended_on[record.container()] = record.agent_id();
+    note_predecessor(context_.table, service, name.instance);
     return context_.table.erase_instance(service, name.instance);
   }
 

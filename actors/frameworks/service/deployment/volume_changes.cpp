@@ -192,7 +192,8 @@ struct volume_carrier {
                           "data, and then change the path");
     *list.Add() = volumes_defined_in(after)[index];
     warn("the new volume " + volume_path_of(after, index)
-         + " does not get the files that instances have there now");
+         + " does not get the files that instances have there now, unless that "
+           "is a VOLUME of their image");
   }
 };
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/model/image_volumes.hpp"
 
+#include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/external_volumes.hpp"
@@ -62,7 +63,28 @@ bool needs_image_volumes(const App& app) {
   auto over = app.upgrade_strategy().maximum_over_capacity();
   auto rolls = excludes_volumes(app) || (over > 0 && over < 1)
                || (app.instances() > 1 && !app.numbered() && !is_resident(app));
-  return !rolls && !app.docker_rules().discard_volumes();
+  return !rolls && !app.discard_volumes()
+         && !app.docker_rules().discard_volumes();
+}
+
+bool gets_image_volumes(const App& app) {
+  return has_image(app) && needs_image_volumes(app) && may_become_resident(app)
+         && !app.has_executor();
+}
+
+bool discards_volumes(const App& app) {
+  // `agora up` sets the latter by itself, for every service that rolls.
+  return app.discard_volumes()
+         || (app.docker_rules().discard_volumes()
+             && !app.labels().contains("compose.project"));
+}
+
+std::vector<std::string> image_volume_paths(const App& app) {
+  std::vector<std::string> paths;
+  for (const auto& mount : app.container().host_volumes())
+    if (mount.host_path().starts_with(image_volume_prefix))
+      paths.push_back(mount.container_path());
+  return paths;
 }
 
 bool add_image_volume(App& app, const std::string& path) {
@@ -84,7 +106,7 @@ bool add_image_volume(App& app, const std::string& path) {
 }
 
 void inherit_image_volumes(const App& before, App& after) {
-  if (!after.has_docker_rules() || !may_become_resident(after))
+  if (!has_image(after) || !may_become_resident(after))
     return;
   for (const auto& volume : before.container().volumes())
     for (const auto& mount : before.container().host_volumes())

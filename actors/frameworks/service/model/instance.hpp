@@ -88,6 +88,8 @@ struct instance {
   port_readings listening = {};
   pull_progress next_images = {};
   claim_watch watch = {};
+  /// It has written to a VOLUME of its image, and its agent will retain that.
+  bool has_retainable_data = false;
 
   bool is_unreachable() const {
     return record.has_unreachable_at();

@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/placement/demand_codec.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/placement/spec_needs.hpp"
+#include "actors/frameworks/service/state/predecessor.hpp"
 #include "runtime/contract/markers.hpp"
 
 namespace agora::service {
@@ -29,6 +30,10 @@ kit::placement_request request_for(const Spec& spec,
   request.avoided_agents = service.avoided.at(context.now);
   for (const auto& entry : service.ended_on)
     request.preferred_agents.insert(entry.second);
+  if (const auto& last = service.record.predecessor(); last.has_data())
+    request.preferred_agents.insert(last.agent_id());
+  if (const auto* last = binding_predecessor(context.table, service, spec))
+    request.only_agents = std::set{last->agent_id()};
   // If that agent is offered, the volumes are the better choice.
   if (service.copies.are_mounted && &spec == service.copies.relaxed.get())
     request.ignored_agents.insert(service.record.unwritten_on());

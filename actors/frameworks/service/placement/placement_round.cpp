@@ -14,6 +14,7 @@
 #include "actors/frameworks/service/placement/task_builder.hpp"
 #include "actors/frameworks/service/state/lost_data.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/predecessor.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
 #include "runtime/resources/reservations.hpp"
@@ -273,6 +274,8 @@ placement_round::make_launch(contender& who, const kit::placement& placed,
   variables.merge(catalog_variables(table.scope, who.addresses));
   auto operation = build_launch(who.spec, placed.id, placed.given.amount,
                                 record, std::move(variables));
+  for (auto& task : kit::tasks_of(operation))
+    add_image_volumes(task, who.service, who.spec, record);
   if (who.spec.app().preemptible()
       && (!record.ports().empty() || is_on_cluster_network(who.spec.app())))
     ask_for_drain(operation, context_.drain_timeout);

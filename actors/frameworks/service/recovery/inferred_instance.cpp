@@ -218,6 +218,10 @@ v1::TaskInfo comparable(v1::TaskInfo task, const v1::TaskInfo& defined) {
   task.clear_exclusive_ports();
   task.clear_confinement();
   task.clear_volume_data();
+  if (task.has_container())
+    task.mutable_container()->clear_image_volumes();
+  if (task.executor().has_container())
+    task.mutable_executor()->mutable_container()->clear_image_volumes();
   auto& command = *task.mutable_command();
   command.clear_needs_volume_data();
   for (auto& file : *command.mutable_files())

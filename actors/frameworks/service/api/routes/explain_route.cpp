@@ -18,6 +18,7 @@
 #include "actors/frameworks/service/placement/spec_needs.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
 #include "actors/frameworks/service/state/orphans.hpp"
+#include "actors/frameworks/service/state/predecessor.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/codes.hpp"
@@ -90,6 +91,13 @@ void explain_reservations(const api_call& call, const service_entry& service,
   if (auto problem = call.view.unkept.readings().problem_of(service);
       !problem.empty())
     lines.emplace_back("Warning: " + problem + ". " + unkept_table::remedy);
+  const auto* target = service.target();
+  if (const auto* last = target != nullptr
+                           ? binding_predecessor(call.table(), service, *target)
+                           : nullptr)
+    lines.emplace_back("It starts only on " + last->host()
+                       + ", which retains the data in its image's VOLUME. With "
+                         "`discardVolumes: true` it starts empty anywhere.");
   if (const auto* growth = call.view.reservations.growth_of(service.id))
     lines.emplace_back("It waits, because " + growth->text() + ".");
   for (const auto& id : call.table().reservations_of(service.id)) {
