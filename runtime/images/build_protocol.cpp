@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/images/build_protocol.hpp"
 
+#include "runtime/security/crypto.hpp"
 #include "runtime/security/sha256_stream.hpp"
 
 #include <array>
@@ -24,6 +25,10 @@ bool pass_all(Call call, int stream, Byte* bytes, size_t size) {
 }
 
 } // namespace
+
+std::string base_image_name(const std::string& reference) {
+  return encode_hex(sha256_of(reference));
+}
 
 bool write_message(int stream, const json_value& message) {
   auto text = to_json(message);

@@ -21,6 +21,19 @@
 
 namespace agora::images {
 
+/// A variable of a build's task: the base images that its own network does not
+/// reach, with spaces between them. The agent pulls these before the task
+/// starts, and no step of the build takes part in that.
+inline constexpr const char* base_images_variable = "BUILD_BASE_IMAGES";
+
+/// Their directory: below the container's on the agent, and below the builder's
+/// root.
+inline constexpr const char* base_images_name = "base-images";
+
+/// An image's directory in there, which has skopeo's format `dir`. OCI's format
+/// would lose a HEALTHCHECK.
+std::string base_image_name(const std::string& reference);
+
 /// Sends JSON after its length. False if the other side is gone.
 bool write_message(int stream, const json_value& message);
 

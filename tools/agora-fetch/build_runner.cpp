@@ -139,7 +139,7 @@ private:
       // The tool has applied the rules already.
       words.push_back("--ignorefile=" + file_with(""));
     }
-    // Otherwise buildah would drop the name servers on loopback.
+    // To buildah, the host's network is that of this task.
     words.insert(words.end(),
                  {"--network=host", "--tag=" + tag(), "--", text("context")});
     if (failed)

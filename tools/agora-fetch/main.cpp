@@ -7,6 +7,7 @@
 // As `agora-fetch image` it pulls a task's image, as root.
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/built_images.hpp"
 #include "runtime/http/download.hpp"
 #include "runtime/isolation/host_files.hpp"
 #include "runtime/isolation/image_layers.hpp"
@@ -15,6 +16,7 @@
 #include "runtime/process/fetch_protocol.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_lookup.hpp"
+#include "tools/agora-fetch/base_pull.hpp"
 #include "tools/agora-fetch/build_runner.hpp"
 #include "tools/agora-fetch/cluster_runner.hpp"
 #include "tools/agora-fetch/disk_guard.hpp"
@@ -204,8 +206,13 @@ int main(int count, char** arguments) {
     // A core dump would put the login on the disk.
     ::prctl(PR_SET_DUMPABLE, 0);
   }
+  auto plan = agora::read_pull_plan({arguments, arguments + count});
+  if (auto taken = std::ssize(agora::pull_plan_arguments(plan));
+      plan.reference == agora::builder_image && count > taken)
+    return agora::report(agora::pull_base_images(
+      plan, login, {arguments + taken, arguments + count}));
   return agora::report_pull(agora::pull_image(
-    agora::read_pull_plan({arguments, arguments + count}), login,
+    plan, login,
     std::string_view{arguments[count - 1]} == agora::stacks_layers_argument));
 }
 // NOLINTEND(concurrency-mt-unsafe)

@@ -10,6 +10,7 @@
 #include "runtime/contract/built_images.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/images/blob_transfer.hpp"
+#include "runtime/images/build_protocol.hpp"
 #include "runtime/isolation/disk_usage.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/security/crypto.hpp"
@@ -59,6 +60,11 @@ std::string builder_configuration(
   return to_json(json_object{{"config", json_object{{"Env", environment}}}});
 }
 
+fs::path base_images_of(const container_start& what, const fs::path& work_dir) {
+  return container_directory(work_dir, what.container.text())
+         / images::base_images_name;
+}
+
 /// It is measured once, and noted beside the cache, where no build can write.
 uint64_t bytes_of_cache(const fs::path& cache) {
   auto note = fs::path{cache}.replace_extension("bytes");
@@ -72,6 +78,17 @@ uint64_t bytes_of_cache(const fs::path& cache) {
 
 bool is_builder(const container_config& config) {
   return config.options.image == builder_image;
+}
+
+std::vector<std::string> missing_base_images(const container_start& what,
+                                             const fs::path& work_dir) {
+  if (std::error_code code; !is_builder(*what.config)
+                            || fs::exists(base_images_of(what, work_dir), code))
+    return {};
+  for (const auto& variable : what.command.environment().variables())
+    if (variable.name() == images::base_images_variable)
+      return split_words(variable.value());
+  return {};
 }
 
 std::vector<fs::path> find_builder_paths(const host_view& view,
@@ -149,6 +166,11 @@ void add_builder_mounts(const host_facts& facts, const container_start& what,
              return path_within(own, path).has_value();
            }))
       spec.mounts.push_back({.what = mount_spec::kind::cover, .target = path});
+  auto bases = base_images_of(what, facts.work_dir);
+  if (std::error_code code; fs::exists(bases, code))
+    spec.mounts.push_back({.target = fs::path{"/"} / images::base_images_name,
+                           .base = bases,
+                           .read_only = true});
   spec.mounts.push_back(
     {.target = builder_cache,
      .base = container_directory(facts.work_dir, what.container.text())

@@ -12,6 +12,12 @@ namespace agora {
 
 bool is_builder(const container_config& config);
 
+/// The images that the puller must fetch before this builder starts; empty once
+/// it has, and for other containers.
+std::vector<std::string>
+missing_base_images(const container_start& what,
+                    const std::filesystem::path& work_dir);
+
 /// The files and directories of the host that a builder sees.
 std::vector<std::filesystem::path>
 find_builder_paths(const host_view& view, const std::filesystem::path& program);

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/isolation/container_images.hpp"
 
+#include "actors/agent/isolation/builder_files.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/container/container_secrets.hpp"
 #include "runtime/contract/built_images.hpp"
@@ -97,6 +98,10 @@ launch_spec puller_spec(const container_start& what,
      static_cast<uint64_t>(settings.pull_timeout.count()),
      what.config->confinement.role(), has_agent_login(*what.config),
      options.resolves_tag});
+  for (const auto& image : missing_base_images(what, work_dir))
+    spec.arguments.insert(
+      spec.arguments.end(),
+      {image, planner.is_insecure(image) ? "insecure" : "secure"});
   spec.arguments.emplace_back(stacks_layers_argument);
   spec.environment = fetcher.environment;
   // Without this, skopeo would use the logins of the agent's user.

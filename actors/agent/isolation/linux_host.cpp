@@ -217,6 +217,8 @@ public:
       return provisioned_container{};
     if (auto err = check_local_image(*what.config, work_dir_))
       return err;
+    if (!missing_base_images(what, work_dir_).empty())
+      return provisioned_container{true};
     if (is_builder(*what.config)) {
       if (auto err
           = make_builder_image(images_.lease_of(key), planner_.settings(),

@@ -3,6 +3,7 @@
 #include "actors/agent/isolation/name_files.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/built_images.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
@@ -36,10 +37,12 @@ std::string hosts_file(const std::string& host,
                        const container_options& options,
                        const std::string& hostname,
                        const std::string& address) {
-  auto text = options.hosts
-              + (options.network == network_mode::host
-                   ? host + "\n"
-                   : "127.0.0.1 localhost\n::1 localhost\n");
+  // A builder pulls base images, whose registry only that file may name.
+  auto text
+    = options.hosts
+      + (options.network == network_mode::host || options.image == builder_image
+           ? host + "\n"
+           : "127.0.0.1 localhost\n::1 localhost\n");
   if (!hostname.empty())
     text += (address.empty() ? "127.0.1.1" : address) + " " + hostname + "\n";
   return text;

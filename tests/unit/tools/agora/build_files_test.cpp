@@ -60,5 +60,21 @@ TEST(ExposedPortTest, ReplacesArgumentsAndVariables) {
   EXPECT_EQ(exposed_port("EXPOSE 1\nFROM\nFROM a\nEXPOSE $ 70000\n\\", {}), 0U);
 }
 
+TEST(BaseImagesTest, AreThoseThatNoStageAndNoFolderProvides) {
+  const std::string file
+    = "ARG HOST=a:5000 TAG\nARG BASE=$HOST/base\n"
+      "FROM --platform=x ${BASE}:${TAG:-1} AS Tools\n"
+      "FROM scratch\nFROM tools\nCOPY --from=0 a b\n"
+      "COPY --chown=1 --from=b/c a b\nCOPY --from=near a b\n"
+      "RUN --mount=type=bind,from=far x --from=y\n";
+  const json_value build = json_object{
+    {"args", json_object{{"HOST", "h"}}},
+    {"additional_contexts",
+     json_object{{"near", "./1"}, {"far", "docker-image://d/e"}}}};
+  const std::map<std::string, std::string> images{
+    {"${BASE}:${TAG:-1}", "h/base:1"}, {"b/c", "b/c"}, {"far", "d/e"}};
+  EXPECT_EQ(base_images_of(file, build), images);
+}
+
 } // namespace
 } // namespace agora::compose

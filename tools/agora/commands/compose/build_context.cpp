@@ -9,6 +9,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/images/build_protocol.hpp"
 #include "runtime/json/base64.hpp"
+#include "runtime/node/node_program.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/security/sha256_stream.hpp"
 #include "tools/agora/commands/compose/ignore_rules.hpp"
@@ -151,6 +152,25 @@ result<json_value> add_other_contexts(build_context& context,
   return others;
 }
 
+/// @returns the arguments that lead buildah to the agent's copies.
+std::vector<std::string> add_pulled_images(build_context& context,
+                                           const std::string& dockerfile,
+                                           const json_value& build) {
+  std::vector<std::string> words;
+  for (const auto& [word, image] : base_images_of(dockerfile, build))
+    if (auto host = image.substr(0, image.find_first_of(":/"));
+        context.network == "none"
+        || (context.network == "bridge"
+            && (is_loopback(host) || image.starts_with("[::1]")))) {
+      context.pulled_images.insert(image);
+      words.push_back(join_words(
+        {"--build-context=", word, "=docker-image://dir:/",
+         images::base_images_name, "/", images::base_image_name(image)},
+        ""));
+    }
+  return words;
+}
+
 } // namespace
 
 int build_context::open_file(const files::tree_entry& entry) const {
@@ -193,6 +213,12 @@ result<build_context> read_build_context(const model& source,
   // image.
   if (pulls)
     words.emplace_back("--pull=always");
+  if (const auto& network = build["network"].text();
+      network == "host" || network == "none")
+    made.network = network;
+  if (dockerfile)
+    std::ranges::move(add_pulled_images(made, *dockerfile, build),
+                      std::back_inserter(words));
   auto inputs = uncached_inputs_of(dockerfile ? *dockerfile : "");
   made.is_volatile |= pulls || !root.is_absolute() || build["pull"].is_true()
                       || build["no_cache"].is_true() || inputs.downloads;

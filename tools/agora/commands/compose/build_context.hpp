@@ -5,6 +5,8 @@
 #include "runtime/process/files/file_tree.hpp"
 #include "tools/agora/compose/translation/compose_translation.hpp"
 
+#include <set>
+
 namespace agora::compose {
 
 /// Of all local contexts of one build.
@@ -24,6 +26,10 @@ struct build_context {
   std::string fingerprint = {};
   /// The fingerprint does not cover all that the build is to see.
   bool is_volatile = false;
+  /// Of its task: "bridge", "host" or "none".
+  std::string network = "bridge";
+  /// The base images that this network does not reach, so the agent pulls them.
+  std::set<std::string> pulled_images = {};
 
   /// Opens the local file of an entry; negative with errno.
   [[nodiscard]] int open_file(const files::tree_entry& entry) const;

@@ -80,9 +80,13 @@ files::failure send_sources(int stream, const build_context& context) {
 } // namespace
 
 cluster_builder::cluster_builder(deployed_project& project, uint32_t memory_mib,
-                                 const site_object& login_of)
+                                 const site_object& login_of,
+                                 std::span<const build_context> contexts)
   : project_(project), memory_mib_(memory_mib), service_(login_of) {
   service_.fields.set("image", builder_image);
+  for (const auto& context : contexts)
+    pulled_images_[context.network].insert(context.pulled_images.begin(),
+                                           context.pulled_images.end());
 }
 
 result<std::string> cluster_builder::publish(const json_value& request) {
@@ -142,7 +146,7 @@ cluster_builder::start_job(const std::vector<std::string>& hosts,
   std::string pattern;
   for (auto one : join_words(hosts, "|"))
     (pattern += one == '.' ? "\\" : "") += one;
-  const json_object network{{"key", "network"}, {"value", "host"}};
+  const json_object network{{"key", "network"}, {"value", network_}};
   json_value more = json_object{
     {"timeout", build_timeout.count()},
     {"constraints", json_array(1, json_array{"hostname", "LIKE", pattern})},
@@ -153,12 +157,20 @@ cluster_builder::start_job(const std::vector<std::string>& hosts,
     more.set("mem", memory_mib_ > 0 ? memory_mib_ : memory_under_quota_mib);
   if (memory_mib_ > 0)
     more.set("resourceLimits", json_object{{"mem", memory_mib_}});
+  json_value variables = json_object{};
   if (const auto& login = service_.fields["container"]["docker"]["pullConfig"];
       !login.is_null())
-    more.set("env", json_object{{"REGISTRY_LOGIN", login}});
-  return job_.emplace(project_, service_, "wait", more, true)
-    .await(false, is_last_try ? project_.cluster.tool.timeout
-                              : preferred_host_timeout);
+    variables.set("REGISTRY_LOGIN", login);
+  const auto& pulled = pulled_images_[network_];
+  if (!pulled.empty())
+    variables.set(images::base_images_variable,
+                  join_words({pulled.begin(), pulled.end()}));
+  auto& job = job_.emplace(project_, service_, "wait",
+                           more.set("env", variables), true);
+  return !pulled.empty()
+           ? job.await(false)
+           : job.await(false, is_last_try ? project_.cluster.tool.timeout
+                                          : preferred_host_timeout);
 }
 
 status cluster_builder::start() {
@@ -231,6 +243,9 @@ result<std::string> cluster_builder::image_for(const build_context& context) {
   auto image = publish(request);
   if (!image || (!image->empty() && !context.is_volatile))
     return image;
+  // A build must not inherit the host's network from an earlier one.
+  if (std::exchange(network_, context.network) != context.network)
+    container_.reset();
   if (auto failed = container_ ? status{} : start())
     return failed;
   print_site_messages("building ",

@@ -9,14 +9,17 @@
 namespace agora::compose {
 
 /// Builds a project's images in the cluster, one after the other, in one job
-/// that starts with the first build. The builder has no credential: the leader
-/// fetches each image from its agent, with the caller's rights.
+/// that starts with the first build, and again for one with another network.
+/// The builder has no credential: the leader fetches each image from its agent,
+/// with the caller's rights.
 class cluster_builder {
 public:
   /// @param memory_mib 0 for the default.
   /// @param login_of A service, whose registry login the builder gets.
+  /// @param contexts All that may be built.
   cluster_builder(deployed_project& project, uint32_t memory_mib,
-                  const site_object& login_of);
+                  const site_object& login_of,
+                  std::span<const build_context> contexts);
 
   /// Asks the masters first, and builds only sources that they do not know.
   /// @returns the image's reference, once enough servers have it.
@@ -43,6 +46,10 @@ private:
   deployed_project& project_;
   uint32_t memory_mib_;
   site_object service_;
+  /// By network.
+  std::map<std::string, std::set<std::string>> pulled_images_;
+  /// Of the job.
+  std::string network_;
   std::optional<shim_job> job_;
   session::TaskSummary task_;
   std::optional<container_files> container_;

@@ -66,6 +66,9 @@ result<std::string> build_locally(const model& source,
   auto words = build_arguments(
     request.build,
     source.project["services"][request.service]["platform"].text());
+  if (const auto& network = request.build["network"].text();
+      network == "host" || network == "none")
+    words.push_back("--network=" + network);
   auto secrets = build_secrets(source, request.build);
   // A Dockerfile may well do without its secrets.
   if (!secrets)

@@ -152,8 +152,9 @@ status project_builds::build() {
       return about_build(request, context.error());
     contexts.push_back(std::move(*context));
   }
-  std::optional<cluster_builder> builder{
-    std::in_place, project, flags.build_mem, service_for_builder(site)};
+  std::optional<cluster_builder> builder{std::in_place, project,
+                                         flags.build_mem,
+                                         service_for_builder(site), contexts};
   for (size_t i = 0; i < contexts.size(); ++i) {
     auto image = builder->image_for(contexts[i]);
     if (!image)

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 namespace agora::compose {
 
@@ -40,19 +41,30 @@ std::vector<std::vector<std::string>> instructions_of(std::string_view text) {
   return all;
 }
 
-/// Takes a word that is one of $NAME, ${NAME} and ${NAME:-DEFAULT}, or none.
+/// Drops quotes, and replaces each $NAME, ${NAME} and ${NAME:-DEFAULT}.
 std::string value_of_word(std::string word, const variables& values) {
-  std::erase_if(word, [](char one) {
-    return one == '"' || one == '\'';
+  constexpr size_t value_bytes_limit = 4096;
+  std::erase_if(word, [](char letter) {
+    return letter == '"' || letter == '\'';
   });
-  if (!word.starts_with('$'))
-    return word;
-  auto parts = split_words(word, "${}:-/");
-  if (auto found = values.find(parts.empty() ? "" : parts[0]);
-      found != values.end() && !found->second.empty())
-    return found->second;
-  return parts.size() > 1 && word.find(":-") != std::string::npos ? parts[1]
-                                                                  : "";
+  for (size_t at = 0; (at = word.find('$', at)) < value_bytes_limit;) {
+    auto is_braced = word[at + 1] == '{';
+    auto first = at + (is_braced ? 2 : 1);
+    auto last = first;
+    while (last < word.size()
+           && (is_braced ? word[last] != '}'
+                         : is_token(word.substr(last, 1), "_", 1)))
+      ++last;
+    auto inner = word.substr(first, last - first);
+    auto cut = std::min(inner.find(":-"), inner.size());
+    auto found = values.find(inner.substr(0, cut));
+    auto value = found != values.end() && !found->second.empty()
+                   ? found->second
+                   : inner.substr(std::min(cut + 2, inner.size()));
+    word.replace(at, last - at + (is_braced ? 1 : 0), value);
+    at += value.size();
+  }
+  return word.substr(0, value_bytes_limit);
 }
 
 void note_values(const std::vector<std::string>& words, const json_value& given,
@@ -161,6 +173,43 @@ uint32_t exposed_port(const std::string& dockerfile, const json_value& build) {
     }
   }
   return stage ? stage->port : 0;
+}
+
+std::map<std::string, std::string> base_images_of(const std::string& dockerfile,
+                                                  const json_value& build) {
+  constexpr std::string_view image_scheme = "docker-image://";
+  variables global;
+  std::set<std::string> stages;
+  std::map<std::string, std::string> images;
+  auto note = [&](const std::string& word) {
+    auto image = value_of_word(word, global);
+    if (const auto& other = build["additional_contexts"][image].text();
+        !other.empty())
+      image = other.starts_with(image_scheme)
+                ? other.substr(image_scheme.size())
+                : "";
+    if (!image.empty() && image != "scratch"
+        && !stages.contains(ascii_lower(image)))
+      images[word] = image;
+  };
+  size_t stage_count = 0;
+  for (auto words : instructions_of(dockerfile)) {
+    auto verb = words.size() < 2 ? "" : ascii_lower(words[0]);
+    for (; words.size() > 2 && words[1].starts_with("--");
+         words.erase(words.begin() + 1))
+      for (const auto& option : split_words(words[1].substr(2), ","))
+        if (option.starts_with("from=") || option.starts_with("mount=from="))
+          note(option.substr(option.rfind('=') + 1));
+    if (verb == "arg" && stage_count == 0)
+      note_values(words, build["args"], global, global);
+    if (verb != "from")
+      continue;
+    note(words[1]);
+    stages.insert(std::to_string(stage_count++));
+    if (words.size() == 4)
+      stages.insert(ascii_lower(words[3]));
+  }
+  return images;
 }
 
 uncached_inputs uncached_inputs_of(const std::string& dockerfile) {

@@ -16,6 +16,13 @@ result<std::string> dockerfile_of(const json_value& build);
 /// @param build Its `target` and `args` count.
 uint32_t exposed_port(const std::string& dockerfile, const json_value& build);
 
+/// The images that a build takes from registries: those of FROM, of `--from`,
+/// of mounts, and of additional contexts. Each key is the word as it is
+/// written, which may have variables.
+/// @param build Its `args` and `additional_contexts` count.
+std::map<std::string, std::string> base_images_of(const std::string& dockerfile,
+                                                  const json_value& build);
+
 /// What a Dockerfile reads past the cache of buildah 1.28.
 struct uncached_inputs {
   /// The contents of a bind mount are no part of a step's key, so a cached step
