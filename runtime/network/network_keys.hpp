@@ -23,6 +23,10 @@ inline constexpr const char* closed_label = "agora/closed";
 /// The task reaches nothing outside its group; see Member.is_internal.
 inline constexpr const char* internal_label = "agora/internal";
 
+/// An agent of 0.24 would ignore that label, and let the task out. So the task
+/// also has this text as a bandwidth, for which such an agent refuses it.
+inline constexpr const char* internal_guard = "internal: upgrade this agent";
+
 /// Bits a second in each direction, in decimal.
 inline constexpr const char* bandwidth_label = "agora/bandwidth";
 

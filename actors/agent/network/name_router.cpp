@@ -39,7 +39,8 @@ dns_route route_name(const rule_inputs& inputs, const name_servers& servers,
                            ipv4_text);
     return route;
   }
-  if (is_cluster_name(inputs.view, name))
+  // A forwarded question could carry data out.
+  if (member->second.is_internal() || is_cluster_name(inputs.view, name))
     return {kind::no_such_name};
   dns_route route{kind::forward};
   if (name.ends_with(".mesos"))

@@ -21,6 +21,7 @@ set hairpins { type ipv4_addr . ipv4_addr; }
 map tenants { type ipv4_addr : mark; }
 set allowed { type ipv4_addr . mark; }
 set admitted { type ipv4_addr . mark; }
+set internal { type ipv4_addr; }
 
 # A service's mark: by an instance's address if it has a policy, and otherwise
 # by its tenant's mark and its virtual address.
@@ -67,11 +68,19 @@ chain mark_target {
   ct direction reply accept
   # NAT skips such a packet, and its receiver would reset the connection.
   ct state invalid drop
+  ip saddr @internal goto mark_internal
   ip daddr != $range accept
   ip daddr $virtual goto refuse
   meta mark set ip daddr map @guarded ip saddr . meta mark @allowed accept
   meta mark set ip saddr map @tenants
   meta mark set meta mark . ct original ip daddr map @shared
+}
+
+# It comes before routing, so it closes the machine's own ports too.
+chain mark_internal {
+  ip daddr $gateway meta l4proto { tcp, udp } th dport $resolver accept
+  meta mark set ip daddr map @guarded ip saddr . meta mark @allowed accept
+  goto refuse
 }
 
 chain admit {

@@ -22,6 +22,13 @@ std::string joined(const First& first, const Second& second) {
   return fmt::format("{} . {}", first, second);
 }
 
+/// A Compose project is such a group. Its services' steps and consoles have
+/// ids further below it.
+bool shares_top_group(const identity& client, const identity& service) {
+  auto group = client.name.substr(0, client.name.find('/', 1));
+  return !group.empty() && entry_allows(group, client.tenant, service);
+}
+
 /// Replaces `last`, and returns what is in only one of the two.
 template <class Sorted>
 Sorted replace_and_compare(Sorted& last, Sorted now) {
@@ -151,6 +158,8 @@ void rule_planner::plan_members(const rule_inputs& inputs) {
     if (tenant == 0 || !layout_.own.contains(number))
       continue;
     all.push_back({"sources", joined(link, address)});
+    if (member.is_internal())
+      all.push_back({"internal", address});
     all.push_back({"hairpins", joined(address, address)});
     all.push_back({"tenants", address, mark_text(tenant)});
     const auto* service = inputs.view.find(identity_of(member.identity()));
@@ -210,7 +219,9 @@ rule_planner::plan_service(const rule_inputs& inputs, const identity& name) {
       for (const auto& one : service->instances())
         all.push_back({"guarded", ipv4_text(one.address()), mark});
       for (const auto& [client, source] : clients_)
-        if (may_reach(client, name, service->record()))
+        if (may_reach(client, name, service->record())
+            && (!inputs.members.at(source).is_internal()
+                || shares_top_group(client, name)))
           all.push_back({"allowed", joined(ipv4_text(source), mark)});
     }
     for (const auto& vip : service->record().vips())

@@ -22,6 +22,7 @@ namespace fs = std::filesystem;
 struct task_wishes {
   std::string name;
   bool is_closed = false;
+  bool is_internal = false;
   /// 0: no limit.
   uint64_t bits_per_second = 0;
 };
@@ -35,6 +36,8 @@ result<task_wishes> read_wishes(const v1::NetworkInfo& wanted) {
       is_valid = is_service_name(wishes.name = text);
     else if (label.key() == closed_label)
       wishes.is_closed = true;
+    else if (label.key() == internal_label || text == internal_guard)
+      wishes.is_internal = true;
     else if (const auto* end = text.data() + text.size();
              label.key() == bandwidth_label)
       is_valid
@@ -104,6 +107,8 @@ status attach_task(network_driver& driver, const fs::path& group, int number,
     parse_ipv4(added.back().info.ip_addresses(0).ip_address()).value_or(0));
   member.set_link(added.back().host_link);
   member.set_is_closed(wishes->is_closed);
+  if (wishes->is_internal)
+    member.set_is_internal(true);
   auto err = replace_file(group / "member", member.SerializeAsString());
   return err ? err : driver.admit(member, group / "net");
 }

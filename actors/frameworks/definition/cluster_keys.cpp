@@ -43,6 +43,8 @@ void normalize_cluster_keys(json_value& holder, const std::string& path,
                             findings& found) {
   if (ascii_lower(holder["bandwidth"].text()) == "unlimited")
     holder.take("bandwidth");
+  if (flag_in(holder["internal"]) == false)
+    holder.take("internal");
   if (holder["network"].is_null()) {
     auto is_error = found.refuses_unknown_keys;
     for (const auto& one : holder["networks"].items())

@@ -33,7 +33,8 @@ constexpr auto further_keys = std::to_array<word_pair>({
    "args cmd constraints container cpus disk env fetch gpus labels mem "
    "networks role secrets user image schedule.cron "
    "schedule.timezone schedule.startingDeadline schedule.catchUp "
-   "array.count array.parallelism preemptible priority network bandwidth"},
+   "array.count array.parallelism preemptible priority network bandwidth "
+   "internal"},
   {"Pod", "scaling.instances scheduling.placement.constraints "
           "scheduling.minReadySeconds scheduling.unreachableStrategy "
           "scheduling.preemptible scheduling.priority"},

@@ -269,6 +269,9 @@ void validate_networks(const App& app, const std::string& path,
     !is_on_cluster_network(app)
       || (has_named_network(app) && app.networks(0).name() == app.network()),
     path + "/network", "contradicts ipAddress or container.docker.network");
+  found.require(
+    !app.internal() || (is_on_cluster_network(app) && app.networks_size() == 1),
+    path + "/internal", "needs network: cluster, and no other network");
   for (const auto& network : app.networks()) {
     const auto& mode = network.mode();
     found.require(mode == "host" || mode == bridge_mode || mode == named_mode,

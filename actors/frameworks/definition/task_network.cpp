@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/network/network_keys.hpp"
 
 #include <algorithm>
@@ -53,7 +54,16 @@ std::map<std::string, std::string> network_labels(const App& app,
     labels[network::closed_label] = "true";
   if (auto bits = parse_bandwidth(app.bandwidth()))
     labels[network::bandwidth_label] = std::to_string(*bits);
+  if (app.internal())
+    labels[network::internal_label] = "true";
   return labels;
+}
+
+void add_network_label(v1::NetworkInfo& network, const std::string& key,
+                       const std::string& value) {
+  auto& label = *network.mutable_labels()->add_labels();
+  label.set_key(key);
+  label.set_value(value);
 }
 
 } // namespace
@@ -102,11 +112,12 @@ void add_network(const App& app, const port_list& host_ports,
   for (const auto& wanted : app.networks()) {
     auto& network = *info.add_network_infos();
     network.set_name(wanted.name());
-    for (const auto& [key, value] : network_labels(app, wanted)) {
-      auto& label = *network.mutable_labels()->add_labels();
-      label.set_key(key);
-      label.set_value(value);
-    }
+    for (const auto& [key, value] : network_labels(app, wanted))
+      add_network_label(network, key, value);
+    static_assert(this_release == 25, "only 0.24 needs this guard: delete it");
+    if (app.internal())
+      add_network_label(network, network::bandwidth_label,
+                        network::internal_guard);
     add_mappings(app, host_ports, network);
   }
 }

@@ -82,6 +82,7 @@ App copy_for_trial(const service_table& table, const Spec& spec,
   copy.clear_networks();
   copy.clear_network();
   copy.clear_bandwidth();
+  copy.clear_internal();
   copy.clear_constraints();
   copy.clear_resource_limits();
   copy.clear_gpus();

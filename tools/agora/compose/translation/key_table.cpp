@@ -35,6 +35,7 @@ constexpr auto verdicts = std::to_array<verdict>({
    "tmpfs tty ulimits user volumes_from working_dir x-agora gpus devices "
    "build.context,dockerfile,dockerfile_inline,args,target,labels,no_cache,pull "
    "build.additional_contexts build.secrets.source,target "
+   "build.network=host|none|default /networks.*.internal "
    "configs.source,target secrets.source,target "
    "depends_on.*.condition,required=true pre_start.command,image,per_replica "
    "deploy.replicas,labels,mode=replicated|global|replicated-job "
@@ -62,8 +63,6 @@ constexpr auto verdicts = std::to_array<verdict>({
    "`agora explain` names the setting", false, harmless},
   {"/networks.*.external", "its services admit the whole tenant",
    "declare it external in each project, and connect to SERVICE.PROJECT"},
-  {"/networks.*.internal", "its services still reach the outside",
-   "use the machines' firewall"},
   {"/networks.*.ipam,driver_opts,enable_ipv4,enable_ipv6 mac_address domainname "
    "networks.*.interface_name,mac_address,driver_opts,priority,gw_priority "
    "deploy.endpoint_mode",

@@ -62,6 +62,15 @@ json_array admitted_by(const service_draft& service) {
            : to_json_array(peers);
 }
 
+bool has_only_internal_networks(const service_draft& service) {
+  const auto& joined = service["networks"].members();
+  return !joined.empty()
+         && std::ranges::all_of(joined, [&](const auto& network) {
+              return service.project["networks"][network.first]["internal"]
+                .is_true();
+            });
+}
+
 uint32_t published_of(const json_value& port) {
   return leading_number<uint32_t>(port["published"].text());
 }
@@ -257,10 +266,14 @@ void add_network(service_draft& service) {
   const auto& mode = service["network_mode"].text();
   if (mode == "host" || mode == "none") {
     service.put("portDefinitions", json_array{});
+    if (mode == "host")
+      service.put("network", mode);
     return mode == "host" ? service.stop_first()
                           : service.pass("network_mode", "network", mode);
   }
   service.put("network", "cluster");
+  if (has_only_internal_networks(service))
+    service.put("internal", true);
   if (!service.is_job) {
     service.put("allow", admitted_by(service));
     add_own_names(service, hostname);
