@@ -47,7 +47,8 @@ agent_needs::unmet_by(const v1::AgentFeatures& agent) const {
   std::vector<std::string> unmet;
   for (const auto& feature : features)
     if (auto why = agent.missing().find(feature); why != agent.missing().end())
-      unmet.push_back("lacks " + feature + ": " + why->second);
+      unmet.push_back("lacks " + feature + ": " + why->second
+                      + way_around(feature));
     else if (feature.starts_with(driver_feature_prefix) && agent.has_cgroups()
              && std::ranges::count(agent.volume_drivers(), feature,
                                    driver_feature)
@@ -79,6 +80,12 @@ agent_needs::unmet_by(const v1::AgentFeatures& agent) const {
     unmet.push_back("is " + agent.architecture()
                     + ", and the image is for another architecture");
   return unmet;
+}
+
+std::string way_around(const std::string& feature) {
+  return feature == "bridge" ? "; or share the machine's network, with its "
+                               "loopback ports, by `network: host`"
+                             : "";
 }
 
 std::string user_obstacle(const v1::AgentFeatures& agent,

@@ -34,6 +34,10 @@ struct agent_needs {
   std::set<std::string> seccomp_profiles = {};
 };
 
+/// Ends the reason why an agent lacks `feature`, if tasks need that by default
+/// and can do without. Otherwise it is empty.
+std::string way_around(const std::string& feature);
+
 /// Why the agent cannot run a task as `user`; empty if it may be able to.
 std::string user_obstacle(const v1::AgentFeatures& agent,
                           const std::string& user);

@@ -54,7 +54,7 @@ class ChurnTest(ContainerTest):
         kinds = [
             (),
             ("--mem", "64"),
-            ("--image", self.image),
+            ("--image", self.image, "--network", "host"),
             ("--image", self.image, "--network", "bridge"),
         ]
         shims = agents = 0

@@ -4,6 +4,7 @@
 #include "actors/agent/isolation/confinement.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
 #include "runtime/network/network_keys.hpp"
+#include "runtime/validation/agent_needs.hpp"
 #include "runtime/validation/network_options.hpp"
 
 #include <algorithm>
@@ -79,7 +80,8 @@ status isolation_planner::require(const std::string& feature) const {
     return {};
   return fail(errc::permission_denied,
               "this agent has no " + feature + ": "
-                + (is_missing ? missing->second : unknown_network_reason));
+                + (is_missing ? missing->second : unknown_network_reason)
+                + way_around(feature));
 }
 
 fs::path isolation_planner::allowed_base(const volume_option& volume) const {

@@ -123,7 +123,7 @@ status check_gang_flags(const work_settings& work) {
     return fail(errc::invalid_config, "--gang: must be from 1 to " + std::to_string(gang_size_limit));
   if (work.interactive || work.terminal)
     return fail(errc::invalid_config, "--gang: its tasks have no standard input and no terminal");
-  if (work.network != "host")
+  if (work.network.value_or("host") != "host")
     return fail(errc::invalid_config, "--gang: its tasks reach each other on the host network; leave out --network");
   return {};
 }
@@ -172,10 +172,11 @@ result<v1::ContainerInfo> container_for(const work_settings& work) {
     info.mutable_mesos()->mutable_image()->mutable_docker()->set_name(
       work.image);
   }
-  if (work.network.empty())
+  auto network = work.network.value_or(work.image.empty() || work.gang ? "host" : "bridge");
+  if (network.empty())
     return fail(errc::invalid_config, "--network: the name is empty");
-  if (work.network != "host")
-    info.add_network_infos()->set_name(work.network);
+  if (network != "host")
+    info.add_network_infos()->set_name(network);
   if (work.terminal)
     *info.mutable_tty_info() = own_terminal();
   for (const auto& text : work.volumes) {

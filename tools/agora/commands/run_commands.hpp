@@ -39,7 +39,8 @@ struct work_settings {
   memory_size disk{};
   double cpus_limit = 0;
   std::vector<std::string> volumes;
-  std::string network = "host";
+  /// Unset: the bridge for an image that is no gang, and otherwise the host's.
+  std::optional<std::string> network;
   bool interactive = false;
   bool terminal = false;
   /// The app whose container it gets.

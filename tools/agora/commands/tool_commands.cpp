@@ -361,7 +361,7 @@ void tool_commands::add_work() {
   run.repeated("-v,--volume", work.volumes, "HOST_PATH:PATH[:ro]",
                "a path of the agent's host, if the agent allows it");
   run.option("--network", work.network,
-"host, bridge, cluster, none, or the name of a CNI network");
+"host, bridge, cluster, none, or the name of a CNI network; default: bridge with --image, else host");
   run.flag("-i,--interactive", work.interactive, "pass standard input on");
   run.flag("-t,--tty", work.terminal, "give it a terminal");
   run.rest("CMD...", words, "the command; no shell is involved");

@@ -220,6 +220,34 @@ status expand_short_key(std::string_view key, const json_value& given,
                          : expand_volumes(given, volume_user::app, definition);
 }
 
+bool defaults_to_bridge(const json_value& given, const json_value& definition) {
+  const auto& docker = definition["container"]["docker"];
+  auto names_network = [](const json_value& parameter) {
+    const auto& key = parameter["key"].text();
+    return key == "network" || key == "net";
+  };
+  // Drivers, executors, gangs and schedulers reach their agent, their peers or
+  // the masters on the host's network.
+  for (const auto* key : {"networks", "portDefinitions", "requirePorts", "csi",
+                          "executor", "gang", "tenant"})
+    if (!is_blank(definition[key]))
+      return false;
+  // Releases that 0.24 has stored mean `network_mode: host` by no network.
+  return !given["image"].is_null() && definition["ipAddress"].is_null()
+         && definition["failover"].is_null() && is_blank(docker["network"])
+         && std::ranges::none_of(docker["parameters"].items(), names_network)
+         && definition["labels"]["compose.project"].is_null();
+}
+
+void apply_default_network(const json_value& given, json_value& definition) {
+  if (!defaults_to_bridge(given, definition))
+    return;
+  definition.set("networks", json_array(1, json_object{{"mode", bridge_mode}}));
+  if (definition["portDefinitions"].is<json_array>()
+      && definition["container"]["portMappings"].is_null())
+    set_nested(definition, "container.portMappings", json_array{});
+}
+
 bool asks_for_cluster_network(const json_value& given) {
   const auto& value = given["network"];
   return ascii_lower((value.items().empty() ? value : value.items()[0]).text())

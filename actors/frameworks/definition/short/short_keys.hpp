@@ -32,6 +32,16 @@ inline constexpr const char* domains_label = "HAPROXY_0_VHOST";
 status expand_short_key(std::string_view key, const json_value& given,
                         json_value& definition);
 
+/// Whether `given` has the short key `image`, and needs nothing of the host's
+/// network. There it would reach the loopback ports of other projects, so it
+/// gets the bridge. An image in long keys keeps the default of Marathon, and so
+/// does each stored definition.
+/// @param definition With its short keys expanded.
+bool defaults_to_bridge(const json_value& given, const json_value& definition);
+
+/// Moves `definition` to the bridge if defaults_to_bridge().
+void apply_default_network(const json_value& given, json_value& definition);
+
 /// Whether it has `network: cluster`. Ignoring that key would run a service
 /// without its policy, so a failure to expand it is an error.
 bool asks_for_cluster_network(const json_value& given);

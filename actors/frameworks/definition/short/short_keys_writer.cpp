@@ -147,6 +147,8 @@ json_value with_short_keys(const json_value& definition,
         && expands_to(guess.set(key, std::move(value)), keys, definition))
       brief = std::move(guess);
   }
+  if (defaults_to_bridge(brief, definition))
+    brief.set("network", "host");
   drop_implied_secrets(brief);
   auto members = brief.members();
   std::stable_partition(

@@ -12,6 +12,7 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/frameworks/definition/short/volumes_key.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/job/model/job_validator.hpp"
 #include "runtime/base/text_file.hpp"
@@ -159,6 +160,13 @@ json_value short_task(const service::App& task) {
   return brief;
 }
 
+/// A stored job without `networks` is exported with `network: host`.
+Job without_host_network(Job job) {
+  if (!service::has_own_network(job.task()))
+    job.mutable_task()->clear_networks();
+  return job;
+}
+
 /// Without those of its task.
 json_value write_own_keys(Job job) {
   job.clear_task();
@@ -211,12 +219,14 @@ Job read_job(json_value definition, const std::string& path, findings& found) {
   found.require(definition.take("allow").is_null(), path + "/allow",
                 "is for apps and pods; name the job in theirs");
   expand_shorthands(definition);
+  const json_value image = json_object{{"image", definition["image"]}};
   for (const auto* key : service::job_short_keys) {
     const auto given = definition;
     definition.take(key);
     if (auto bad = service::expand_short_key(key, given, definition))
       found.require(false, path + "/" + key, text_of(bad));
   }
+  service::apply_default_network(image, definition);
   if (auto bad = service::expand_volumes(json_value{definition},
                                          service::volume_user::job, definition))
     found.require(false, path + "/volumes", text_of(bad));
@@ -251,7 +261,8 @@ json_value short_form(const Job& job) {
 bool is_same_job(const Job& one, const Job& other) {
   // Equivalent() would miss that a limit of 0 differs from none.
   return google::protobuf::util::MessageDifferencer::Equals(one, other)
-         || to_json(short_form(one)) == to_json(short_form(other));
+         || to_json(short_form(without_host_network(one)))
+              == to_json(short_form(without_host_network(other)));
 }
 
 } // namespace agora::jobs

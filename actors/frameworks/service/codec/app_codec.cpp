@@ -338,8 +338,9 @@ Spec read_short_app(const app_reader& reader, const json_value& given,
       && given["port"].is_null() && definition["networks"].is_null()
       && !(given["domains"].is_null() && given["health"].is_null()))
     found.warn(reader.path + "/port",
-               "is not set, so the image must listen on the host's $PORT0; for "
+               "is not set, so the image must listen on $PORT0; for "
                "a fixed port, write port: 8080");
+  apply_default_network(given, definition);
   return reader.read(std::move(definition), found);
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/definition/short/short_keys.hpp"
+#include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/codec/short_form.hpp"
 #include "actors/frameworks/service/model/vip_labels.hpp"
@@ -69,6 +70,41 @@ TEST(ShortKeysTest, APartialUpdateChangesOnlyWhatItNames) {
     read_keys{
       "image: i, port: 80, container: {portMappings: [{servicePort: 10001}]}"}
       .text());
+}
+
+TEST(ShortKeysTest, AnImageGetsTheBridgeUnlessItNeedsTheHostsNetwork) {
+  EXPECT_EQ(read_keys{"image: i"}.text(),
+            read_keys{"image: i, network: bridge"}.text());
+  const read_keys portless{"image: i, ports: []"};
+  EXPECT_TRUE(has_own_network(portless.spec.app()));
+  EXPECT_TRUE(portless.spec.app().port_definitions().empty());
+  EXPECT_TRUE(
+    has_own_network(jobs::valid_job(jobs::job_keys("image: i")).task()));
+  for (const auto* keys :
+       {"image: i, network: host", "container: {docker: {image: i}}",
+        "image: i, portDefinitions: [{name: a}]",
+        "image: i, labels: {compose.project: p}",
+        "image: i, container: {docker: {parameters: [{key: net, value: "
+        "none}]}}"}) {
+    const read_keys app{keys};
+    EXPECT_THAT(app.found.errors, ::testing::IsEmpty()) << keys;
+    EXPECT_FALSE(has_own_network(app.spec.app())) << keys;
+    EXPECT_FALSE(has_own_network(read_keys("image: j", &app.spec).spec.app()));
+    auto job = jobs::valid_job(jobs::job_keys(keys));
+    EXPECT_FALSE(has_own_network(job.task())) << keys;
+    auto exported = with_short_keys(jobs::short_form(job), job_short_keys);
+    EXPECT_TRUE(jobs::is_same_job(jobs::valid_job(exported), job)) << keys;
+  }
+}
+
+TEST(ShortKeysTest, InternalIsAnErrorWhereItWouldNotHold) {
+  for (const std::string keys :
+       {"", "network: bridge", "networks: [{name: cluster}]",
+        "network: cluster, networks: [{name: cluster}, {name: n}]"})
+    EXPECT_THAT(
+      jobs::error_lines(read_keys{"cmd: x, internal: true, " + keys}.found),
+      ::testing::HasSubstr("/internal: needs network: cluster"))
+      << keys;
 }
 
 TEST(ShortKeysTest, AKeyThatCannotBeUsedIsAnError) {

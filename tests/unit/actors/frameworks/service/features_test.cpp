@@ -25,8 +25,9 @@ TEST_F(AgentFeaturesTest, ABridgedAppWaitsAndSaysWhyUntilAnAgentHasPlugins) {
     take_away(one, "bridge");
   put("/web", "'networks':[{'mode':'container/bridge'}]," + with_image);
   EXPECT_THAT(offer(), IsEmpty());
-  EXPECT_THAT(to_json(get("/agora/explain/web")["agents"]),
-              HasSubstr("lacks bridge: install it"));
+  EXPECT_THAT(
+    to_json(get("/agora/explain/web")["agents"]),
+    ::testing::ContainsRegex("lacks bridge: install it.*network: host"));
   agents[1].features.Clear();
   converge();
   EXPECT_EQ(count_by(host_of), (counts{{"b", 1}}));
