@@ -15,4 +15,9 @@ inline constexpr const char* assigned_ports_label = "agora.assigned-ports";
 inline constexpr const char* service_sockets_file = "assigned-ports";
 inline constexpr const char* dns_sockets_file = "dns-ports";
 
+/// In the work directory of an agent with `task-ports = cluster`: who reaches
+/// those sockets, one address or range a line. Discovery refuses all others by
+/// itself, since the agent's rules are missing after a flush or a reboot.
+inline constexpr const char* admitted_sources_file = "admitted-sources";
+
 } // namespace agora

@@ -27,22 +27,6 @@ bool is_network(const std::string& value) {
                  && prefix <= bits));
 }
 
-/// The family of a valid network, and then a digit for each bit of its prefix.
-std::string prefix_bits(const std::string& network) {
-  auto slash = network.find('/');
-  auto address = network.substr(0, slash);
-  auto length = address_bits(address);
-  auto is_ipv4 = length == 32;
-  std::array<uint8_t, sizeof(in6_addr)> bytes{};
-  ::inet_pton(is_ipv4 ? AF_INET : AF_INET6, address.c_str(), bytes.data());
-  if (slash != std::string::npos)
-    read_decimal(network.substr(slash + 1), length);
-  std::string bits = is_ipv4 ? "4" : "6";
-  for (auto byte : bytes)
-    bits += std::bitset<CHAR_BIT>{byte}.to_string();
-  return bits.substr(0, 1 + length);
-}
-
 /// HAProxy computes the hash for each request, so an expensive one would stall
 /// all apps.
 bool is_cheap_hash(std::string_view hash) {
@@ -75,6 +59,21 @@ uint32_t address_bits(const std::string& value) {
 bool is_network_list(const std::vector<std::string>& networks) {
   return !networks.empty() && networks.size() <= allow_items_limit
          && std::ranges::all_of(networks, is_network);
+}
+
+std::string prefix_bits(const std::string& network) {
+  auto slash = network.find('/');
+  auto address = network.substr(0, slash);
+  auto length = address_bits(address);
+  auto is_ipv4 = length == 32;
+  std::array<uint8_t, sizeof(in6_addr)> bytes{};
+  ::inet_pton(is_ipv4 ? AF_INET : AF_INET6, address.c_str(), bytes.data());
+  if (slash != std::string::npos)
+    read_decimal(network.substr(slash + 1), length);
+  std::string bits = is_ipv4 ? "4" : "6";
+  for (auto byte : bytes)
+    bits += std::bitset<CHAR_BIT>{byte}.to_string();
+  return bits.substr(0, 1 + length);
 }
 
 bool network_contains(const std::string& outer, const std::string& inner) {

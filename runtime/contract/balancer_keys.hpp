@@ -37,6 +37,10 @@ constexpr size_t allow_items_limit = 50;
 /// Whether these are 1 to 50 IP addresses or networks in CIDR notation.
 bool is_network_list(const std::vector<std::string>& networks);
 
+/// The family of such an item, "4" or "6", and then a digit for each bit of its
+/// prefix.
+std::string prefix_bits(const std::string& network);
+
 /// Whether each address of `inner` is one of `outer`. Both are such items.
 bool network_contains(const std::string& outer, const std::string& inner);
 

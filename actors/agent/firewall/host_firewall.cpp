@@ -3,6 +3,7 @@
 #include "actors/agent/firewall/host_firewall.hpp"
 
 #include "actors/agent/firewall/exceptions.hpp"
+#include "actors/agent/firewall/listener_guard.hpp"
 #include "actors/agent/firewall/machine_table.hpp"
 #include "actors/agent/firewall/rule_listings.hpp"
 #include "runtime/network/network_programs.hpp"
@@ -109,6 +110,7 @@ std::optional<uint32_t> rules_generation() {
 }
 
 std::vector<std::string> remove_own_rules() {
+  remove_listener_guards();
   std::vector<std::string> commands;
   for (const auto& table : read_host_rules().foreign)
     std::ranges::copy(plan_removal(table), std::back_inserter(commands));

@@ -3,11 +3,15 @@
 #include "actors/agent/firewall/kernel_rules.hpp"
 
 #include "runtime/base/logfmt.hpp"
+#include "runtime/base/replace_file.hpp"
 #include "runtime/network/machine_network.hpp"
 #include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <unistd.h>
 
 namespace agora::firewall {
 
@@ -159,7 +163,41 @@ void kernel_rules::run_resolver(const RuleState& state) {
   lacks_resolver_ = !resolver_;
 }
 
+void kernel_rules::list_sources(const std::set<std::string>& sources) {
+  const auto& file = settings_.sources_file;
+  if (std::exchange(listed_sources_, sources) == sources || file.empty())
+    return;
+  if (sources.empty()) {
+    ::unlink(file.c_str());
+  } else if (auto err = replace_file(
+               file, join_words({sources.begin(), sources.end()}, "\n"))) {
+    logfmt::warn("admitted sources not stored reason={}", text_of(err));
+    listed_sources_.reset();
+  } else {
+    // Discovery has a user of its own.
+    ::chmod(file.c_str(), 0644);
+  }
+}
+
+/// Anybody's `nft flush ruleset` removes the table, and a reboot does.
+void kernel_rules::guard_without_table(const RuleState& state) {
+  std::set<std::string> sources;
+  std::set<uint32_t> ports;
+  if (settings_.scope == port_scope::cluster) {
+    sources = admitted_sources(settings_, state, network::link_addresses());
+    if (state.has_machines())
+      for (const auto& [port, owner] : state.assigned())
+        ports.insert(port);
+  }
+  list_sources(sources);
+  auto err = listeners_.restrict_ports(ports, sources);
+  if (!std::exchange(lacks_listener_guard_, static_cast<bool>(err)) && err)
+    logfmt::warn("a flush of nftables would open tasks' ports reason={}",
+                 text_of(err));
+}
+
 void kernel_rules::apply(const RuleState& state, bool surveys) {
+  guard_without_table(state);
   auto plan = plan_table(settings_, with_own_guests(state));
   if (plan.version != version_)
     load(plan, state, false);
@@ -176,6 +214,7 @@ bool kernel_rules::is_outdated() const {
     return true;
   return std::chrono::steady_clock::now() > surveyed_ + blind_survey_interval
          && (outcome_.table || !outcome_.problems.empty() || lacks_resolver_
+             || !listed_sources_
              || !read_small_file("/proc/net/ip_tables_names").empty());
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/agent/firewall/exceptions.hpp"
 #include "actors/agent/firewall/host_firewall.hpp"
+#include "actors/agent/firewall/listener_guard.hpp"
 #include "actors/agent/firewall/machine_table.hpp"
 #include "runtime/dns/dns_resolver.hpp"
 
@@ -64,6 +65,8 @@ private:
                       const std::vector<exception>& wanted,
                       const network::RuleState& state);
   void run_resolver(const network::RuleState& state);
+  void guard_without_table(const network::RuleState& state);
+  void list_sources(const std::set<std::string>& sources);
 
   const rule_settings settings_;
   rule_outcome outcome_;
@@ -75,6 +78,11 @@ private:
   std::chrono::steady_clock::time_point surveyed_;
   std::unique_ptr<dns_resolver> resolver_;
   bool lacks_resolver_ = false;
+  listener_guard listeners_{settings_.agent};
+  bool lacks_listener_guard_ = false;
+  /// What the file of sources holds. Unset before it is written, and after a
+  /// failure.
+  std::optional<std::set<std::string>> listed_sources_;
 };
 
 } // namespace agora::firewall

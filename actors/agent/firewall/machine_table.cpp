@@ -143,13 +143,14 @@ std::string guard_script(const rule_settings& settings,
   std::string rules;
   for (const auto& range : sources)
     rules += fmt::format("  {} saddr {} accept\n", family_of(range), range);
-  // After an upgrade, the balancers must still reach the tasks that run, though
-  // no leader has named the machines yet.
-  auto knows_machines
-    = settings.scope == port_scope::cluster && state.has_machines();
   auto from_machines = family + " saddr @machines ";
+  // The balancers must still reach the tasks that an older release has left
+  // open, though no leader has named the machines yet.
+  auto condition = settings.scope != port_scope::cluster ? ""
+                   : state.has_machines()                ? from_machines
+                                          : "th dport @assigned ";
   rules += fmt::format("  {} daddr {} {}accept\n", family, settings.address,
-                       knows_machines ? from_machines : "");
+                       condition);
   return set_script("set assigned { type inet_service", assigned)
          + set_script(family == "ip" ? "set machines { type ipv4_addr"
                                      : "set machines { type ipv6_addr",
@@ -173,6 +174,20 @@ bool is_own_table(const std::string& name) {
 
 std::string short_hash(const std::string& text) {
   return encode_hex(sha256_of(text)).substr(0, 8);
+}
+
+std::set<std::string>
+admitted_sources(const rule_settings& settings, const network::RuleState& state,
+                 const std::vector<network::link_address>& own) {
+  element_set sources{"127.0.0.0/8", "::1", settings.bridge_subnet};
+  sources.insert(settings.admitted.begin(), settings.admitted.end());
+  sources.insert(state.machines().hosts().begin(),
+                 state.machines().hosts().end());
+  if (state.has_network())
+    sources.insert(state.network().range());
+  for (const auto& link : own)
+    sources.insert(link.address);
+  return sources;
 }
 
 table_plan plan_table(const rule_settings& settings,

@@ -3,8 +3,11 @@
 #pragma once
 
 #include "actors/agent/firewall/rule_settings.hpp"
+#include "runtime/network/machine_addresses.hpp"
 
 #include "agora/network/agent.pb.h"
+
+#include <set>
 
 // Agora's own table for the bridge, for mapped ports and for assigned ports.
 
@@ -15,6 +18,13 @@ bool is_own_table(const std::string& name);
 
 /// Eight hexadecimal digits that stay the same from release to release.
 std::string short_hash(const std::string& text);
+
+/// The addresses and ranges that the scope `cluster` admits, for the guards
+/// that cannot see a packet's link.
+/// @param own The machine's addresses.
+std::set<std::string>
+admitted_sources(const rule_settings& settings, const network::RuleState& state,
+                 const std::vector<network::link_address>& own);
 
 struct table_plan {
   /// One transaction for nft, which replaces or removes the table.

@@ -78,28 +78,32 @@ RuleState resume_state(RuleState stored, const std::string& boot) {
     return stored;
   RuleState fresh;
   fresh.set_boot_id(boot);
-  // Other machines need this one's DNS also while no master answers. Unlike a
-  // missing list, an empty one would shut them all out.
+  // Other machines need this one's DNS also while no master answers.
   if (stored.has_machines())
     *fresh.mutable_machines() = stored.machines();
+  *fresh.mutable_names() = stored.names();
   return fresh;
 }
 
-machine_lookup resolve_machines(
-  const network::Machines& hosts, const network::Machines& known,
+std::vector<std::string> resolve_machines(
+  const network::Machines& hosts, RuleState& state,
   const std::function<std::vector<std::string>(const std::string&)>& resolve) {
-  machine_lookup found;
+  auto known = std::exchange(*state.mutable_names(), {});
+  std::vector<std::string> unresolved;
   std::set<std::string> all;
   for (const auto& host : hosts.hosts()) {
     auto addresses = resolve(host);
-    if (addresses.empty())
-      found.unresolved.push_back(host);
+    if (addresses.empty()) {
+      unresolved.push_back(host);
+      addresses.assign(known[host].hosts().begin(), known[host].hosts().end());
+    }
+    if (addresses != std::vector{host})
+      (*state.mutable_names())[host].mutable_hosts()->Add(addresses.begin(),
+                                                          addresses.end());
     all.insert(addresses.begin(), addresses.end());
   }
-  if (!found.unresolved.empty())
-    all.insert(known.hosts().begin(), known.hosts().end());
-  found.addresses.mutable_hosts()->Add(all.begin(), all.end());
-  return found;
+  state.mutable_machines()->mutable_hosts()->Assign(all.begin(), all.end());
+  return unresolved;
 }
 
 rule_keeper::rule_keeper(rule_settings settings, std::filesystem::path file)
@@ -246,12 +250,13 @@ void rule_keeper::set_network(
 
 void rule_keeper::look_up_machines(guard& lock) {
   hosts_ = *std::exchange(new_machines_, {});
-  auto known = state_.machines();
+  RuleState found;
+  *found.mutable_names() = state_.names();
   lock.unlock();
-  auto found = resolve_machines(hosts_, known, network::addresses_of);
+  unresolved_ = resolve_machines(hosts_, found, network::addresses_of);
   lock.lock();
-  *state_.mutable_machines() = std::move(found.addresses);
-  unresolved_ = std::move(found.unresolved);
+  state_.mutable_machines()->Swap(found.mutable_machines());
+  state_.mutable_names()->swap(*found.mutable_names());
   lookup_due_ = std::chrono::steady_clock::now() + lookup_interval;
   if (!unresolved_.empty())
     logfmt::warn("machines not resolved count={} first={}", unresolved_.size(),

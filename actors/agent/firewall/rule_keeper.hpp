@@ -17,15 +17,11 @@ namespace agora::firewall {
 network::RuleState resume_state(network::RuleState stored,
                                 const std::string& boot);
 
-struct machine_lookup {
-  network::Machines addresses;
-  std::vector<std::string> unresolved;
-};
-
-/// While a name has no address, the `known` addresses stay: a resolver that
-/// fails must not shut the balancers out.
-machine_lookup resolve_machines(
-  const network::Machines& hosts, const network::Machines& known,
+/// Stores the addresses of `hosts` in `state`. A name without one keeps its
+/// last addresses: a resolver that fails must not shut the balancers out.
+/// @returns those names.
+std::vector<std::string> resolve_machines(
+  const network::Machines& hosts, network::RuleState& state,
   const std::function<std::vector<std::string>(const std::string&)>& resolve);
 
 /// The one owner of an agent's rules for the bridge, for host ports and in the

@@ -40,6 +40,8 @@ struct rule_settings {
   std::string discovery_dir = {};
   /// Containers may reach a cloud's metadata service.
   bool allows_metadata = false;
+  /// The path of the admitted_sources_file; empty for none.
+  std::string sources_file = {};
 
   /// Tasks' ports are not for strangers, and yet strangers can come.
   bool exposes_tasks() const;

@@ -5,6 +5,7 @@
 #include "actors/agent/firewall/machine_table.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/assigned_ports.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/validation/container_options.hpp"
 
@@ -24,6 +25,7 @@ firewall::rule_settings rule_settings_of(const isolation_settings& settings,
   made.bridge_subnet = settings.cni.bridge_subnet;
   made.ports = settings.ports;
   made.discovery_dir = work_dir.parent_path() / "discovery";
+  made.sources_file = work_dir / admitted_sources_file;
   return made;
 }
 

@@ -210,13 +210,13 @@ TEST(MachineTable, AStoredStateGivesItsRules) {
     EXPECT_THAT(script, HasSubstr(part));
 }
 
-TEST(MachineTable, AnUpgradedAgentServesOnUntilItKnowsTheMachines) {
+TEST(MachineTable, AnUpgradedAgentServesOnlyTasksUntilItKnowsTheMachines) {
   auto script = [](const char* state) {
     return plan_table(settings_at("203.0.113.1", port_scope::cluster),
                       rule_state(state))
       .script;
   };
-  const auto* for_anybody = "ip daddr 203.0.113.1 accept";
+  const auto* for_anybody = "ip daddr 203.0.113.1 th dport @assigned accept";
   EXPECT_THAT(script("assigned {key: 31000}"), HasSubstr(for_anybody));
   EXPECT_THAT(script("assigned {key: 31000} machines {}"),
               Not(HasSubstr(for_anybody)));
@@ -233,20 +233,24 @@ TEST(MachineTable, AStartInventsNoListOfMachines) {
   EXPECT_TRUE(rebooted.assigned().empty());
 }
 
-TEST(MachineTable, AFailedLookupKeepsTheKnownMachines) {
+TEST(MachineTable, AFailedLookupKeepsOnlyThatNamesAddresses) {
+  network::RuleState state;
+  ASSERT_TRUE(state.ParseFromString(
+    read_small_file(AGORA_NETWORK_FIXTURES "rules-2.bin")));
+  state = resume_state(state, "new");
+  // The stored machine "gone", at 10.0.0.3, has left.
   auto hosts = rule_state("machines {hosts: ['a', 'b']}").machines();
-  auto known = rule_state("machines {hosts: '10.0.0.9'}").machines();
   std::map<std::string, std::vector<std::string>> names{{"a", {"10.0.0.1"}}};
   auto resolve = [&](const std::string& name) {
     return names[name];
   };
-  auto found = resolve_machines(hosts, known, resolve);
-  EXPECT_THAT(found.addresses.hosts(), ElementsAre("10.0.0.1", "10.0.0.9"));
-  EXPECT_THAT(found.unresolved, ElementsAre("b"));
+  EXPECT_THAT(resolve_machines(hosts, state, resolve), ElementsAre("b"));
+  EXPECT_THAT(state.machines().hosts(), ElementsAre("10.0.0.1", "10.0.0.9"));
   names["b"] = {"10.0.0.2"};
-  found = resolve_machines(hosts, found.addresses, resolve);
-  EXPECT_THAT(found.addresses.hosts(), ElementsAre("10.0.0.1", "10.0.0.2"));
-  EXPECT_THAT(found.unresolved, IsEmpty());
+  EXPECT_THAT(resolve_machines(hosts, state, resolve), IsEmpty());
+  names.clear();
+  EXPECT_THAT(resolve_machines(hosts, state, resolve), ElementsAre("a", "b"));
+  EXPECT_THAT(state.machines().hosts(), ElementsAre("10.0.0.1", "10.0.0.2"));
 }
 
 TEST(SocketListing, ReadsBothFormsAndSkipsAllElse) {
