@@ -48,6 +48,7 @@ agora_library(actors/discovery_outputs ACTORS
           haproxy/request_holder.cpp haproxy/http_rules.cpp access_log.cpp
           udp/udp_forwarder.cpp udp/udp_relay.cpp user_follower.cpp
           port_listing.cpp dns/answer_table.cpp haproxy/name_backend.cpp
+          source_filter.cpp
   DEPENDS agora::actors_discovery_decisions agora::runtime_dns
           agora::actors_security_https agora::runtime_node
           agora::runtime_security agora::runtime_validation agora::storage_store)

@@ -5,6 +5,7 @@
 #include "actors/discovery/dns/answer_table.hpp"
 #include "actors/discovery/dns/host_follower.hpp"
 #include "actors/discovery/dns/name_table.hpp"
+#include "actors/discovery/source_filter.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/dns/dns_server.hpp"
@@ -24,17 +25,22 @@ public:
   explicit dns_output(const dns_options& options)
     : ttl_(options.ttl),
       tenants_(split_words(options.tenants, ", ")),
+      sources_(options.sources_file),
       answers_(ttl_, std::chrono::steady_clock::now()) {
     // nop
   }
 
   status serve(unique_fd listener, const std::string& domain) {
     auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ttl_);
+    const dns_zone zone{domain, static_cast<uint32_t>(seconds.count()),
+                        std::bind_front(&dns_output::find, this)};
     auto started = dns_server::start(
-      std::move(listener), {domain, static_cast<uint32_t>(seconds.count()),
-                            [this](const std::string& name) {
-                              return find(name);
-                            }});
+      std::move(listener), [this, zone](const dns_server::request& asked) {
+        return sources_.admits(asked.client_address)
+                 ? dns_reply{answer_dns_query(asked.query, asked.transport,
+                                              zone, asked.own_address)}
+                 : dns_reply{};
+      });
     if (!started)
       return started.error();
     server_ = std::move(*started);
@@ -98,6 +104,8 @@ private:
 
   std::chrono::milliseconds ttl_;
   std::vector<std::string> tenants_;
+  /// Only the server's thread uses it.
+  source_filter sources_;
   std::mutex mutex_;
   name_table names_;
   answer_table answers_;

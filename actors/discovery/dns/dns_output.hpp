@@ -6,6 +6,8 @@
 #include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/messaging/address.hpp"
 
+#include <filesystem>
+
 namespace agora::discovery {
 
 struct dns_options {
@@ -15,6 +17,8 @@ struct dns_options {
   /// Roles with commas between them. If there are any, other tenants have no
   /// names here.
   std::string tenants = {};
+  /// That of a source_filter.
+  std::filesystem::path sources_file = {};
 };
 
 /// Serves the catalog over DNS until it is destroyed.

@@ -46,6 +46,11 @@ public:
     layout_.logs_requests = logs;
   }
 
+  /// Likewise. @returns whether they have changed.
+  bool set_sources(const std::optional<std::string>& lines) {
+    return std::exchange(layout_.sources, lines) != lines;
+  }
+
   /// The operator's files that HAProxy has accepted, as of the last install().
   const certificate_names& served_files() const {
     return served_files_;

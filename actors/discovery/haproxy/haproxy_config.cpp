@@ -157,12 +157,18 @@ void write_path_guards(config_writer& out, const backend_map& backends) {
              condition);
 }
 
+/// @returns the file's name.
+std::string add_list_file(const haproxy_layout& layout,
+                          const std::string& contents, haproxy_config& config) {
+  auto name = layout.file_prefix + "-" + fingerprint(contents) + ".list";
+  return config.files.emplace(name, contents).first->first;
+}
+
 void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
                            const backend_map& backends,
                            haproxy_config& config) {
   auto add_file = [&](const std::string& contents) {
-    auto name = layout.file_prefix + "-" + fingerprint(contents) + ".list";
-    return config.files.emplace(name, contents).first->first;
+    return add_list_file(layout, contents, config);
   };
   std::string hosts;
   // Last, so that they never displace the same name without a dot.
@@ -231,7 +237,8 @@ void write_shared_frontend(config_writer& out, const haproxy_layout& layout,
 
 void write_backend(config_writer& out, const haproxy_layout& layout,
                    const std::string& name, const backend& one,
-                   const std::set<uint16_t>& taken_ports) {
+                   const std::set<uint16_t>& taken_ports,
+                   haproxy_config& config) {
   const auto& settings = one.routing.settings;
   const auto* mode = settings.is_http ? "http" : "tcp";
   for (auto port : one.routing.ports) {
@@ -243,6 +250,9 @@ void write_backend(config_writer& out, const haproxy_layout& layout,
                   ? ""
                   : " ssl crt '" + settings.certificate + "'"
                       + (settings.is_grpc ? " alpn h2,http/1.1" : ""));
+    if (layout.sources && !one.routing.public_ports.contains(port))
+      out.line("  tcp-request connection reject unless {{ src -f {} }}",
+               add_list_file(layout, *layout.sources, config));
     if (settings.is_http)
       write_frontend_rules(out, layout);
     out.line("  default_backend {}", name);
@@ -302,7 +312,7 @@ haproxy_config render_haproxy_config(const haproxy_layout& layout,
   if (layout.http || serves_https(layout))
     write_shared_frontend(out, layout, backends, config);
   for (const auto& [name, one] : backends)
-    write_backend(out, layout, name, *one, taken_ports);
+    write_backend(out, layout, name, *one, taken_ports, config);
   config.marker
     = "agora-"
       + fingerprint(out.without_servers + salt + layout.automatic.version);

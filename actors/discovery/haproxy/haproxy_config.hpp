@@ -64,6 +64,8 @@ struct haproxy_layout {
   bool logs_requests = false;
   /// A path whose list is missing here is closed.
   std::map<users_secret, user_list> users = {};
+  /// Who reaches the ports that no app has published; see source_filter.
+  std::optional<std::string> sources = {};
 };
 
 /// Whether `https` is open, which needs a source of certificates.

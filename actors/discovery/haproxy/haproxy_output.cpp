@@ -9,6 +9,7 @@
 #include "actors/discovery/haproxy/request_holder.hpp"
 #include "actors/discovery/haproxy/worker_tracker.hpp"
 #include "actors/discovery/port_listing.hpp"
+#include "actors/discovery/source_filter.hpp"
 #include "actors/discovery/udp/udp_relay.hpp"
 #include "actors/discovery/user_follower.hpp"
 #include "runtime/base/await_condition.hpp"
@@ -57,9 +58,11 @@ public:
       program_(std::move(program)),
       file_(options_.layout, options_.config_file, *program_),
       socket_(options_.socket),
-      relay_([this](const route& routing, bool is_public) {
-        return listen_hosts(options_.layout, routing, is_public);
-      }) {
+      relay_(
+        [this](const route& routing, bool is_public) {
+          return listen_hosts(options_.layout, routing, is_public);
+        },
+        options_.sources_file) {
     // nop
   }
 
@@ -75,6 +78,7 @@ public:
     auto udp_sockets = relay_.private_sockets();
     relay_.sync(batch.pools, now);
     routes_have_changed_ |= udp_sockets != relay_.private_sockets();
+    routes_have_changed_ |= file_.set_sources(sources_.lines());
     output_report report;
     if (options_.users && options_.users->poll(batch.pools))
       routes_have_changed_ = true;
@@ -347,6 +351,7 @@ private:
   master_socket socket_;
   udp_relay relay_;
   port_listing listing_{options_.sockets_file};
+  source_filter sources_{options_.sources_file};
   traffic_meter meter_;
   worker_tracker workers_{socket_, meter_};
   sleeper_table sleepers_;

@@ -26,6 +26,8 @@ struct haproxy_options {
   std::shared_ptr<access_log> requests = {};
   /// The service_sockets_file; empty for none.
   std::filesystem::path sockets_file = {};
+  /// That of a source_filter.
+  std::filesystem::path sources_file = {};
 };
 
 /// Changes servers through HAProxy's runtime API, and reloads it for all else.

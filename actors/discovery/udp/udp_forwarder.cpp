@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/udp/udp_forwarder.hpp"
 
+#include "actors/discovery/source_filter.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <netinet/in.h>
@@ -78,6 +79,13 @@ struct udp_sender {
     return {&name, name_bytes, &data, 1, control.data(), control_bytes, 0};
   }
 
+  std::string address() const {
+    std::array<char, NI_MAXHOST> text{};
+    ::getnameinfo(reinterpret_cast<const sockaddr*>(&name), name_bytes,
+                  text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+    return text.data();
+  }
+
   std::string key() const {
     std::string bytes(name_bytes, '\0');
     std::memcpy(bytes.data(), &name, name_bytes);
@@ -106,6 +114,7 @@ struct udp_client {
 struct udp_port {
   unique_fd socket;
   std::vector<udp_target> targets;
+  bool is_public = false;
   /// The one that was used last is at the end.
   std::list<udp_client> clients;
   std::map<std::string, std::list<udp_client>::iterator> by_sender;
@@ -115,6 +124,11 @@ struct udp_port {
 
 class udp_forwarder::loop {
 public:
+  explicit loop(const std::filesystem::path& sources_file)
+    : sources_(sources_file) {
+    // nop
+  }
+
   std::map<size_t, std::string> set_routes(const std::vector<udp_route>& all) {
     const std::lock_guard guard{mutex_};
     std::set<std::string> names;
@@ -154,6 +168,7 @@ private:
     }
     auto& port = ports_.at(name);
     port.targets = route.targets;
+    port.is_public = route.is_public;
     for (auto at = port.clients.begin(); at != port.clients.end();)
       if (auto one = at++;
           std::ranges::count(port.targets, one->target, &udp_target::address)
@@ -233,6 +248,8 @@ private:
       return false;
     sender.name_bytes = header.msg_namelen;
     sender.control_bytes = header.msg_controllen;
+    if (!port.is_public && !sources_.admits(sender.address()))
+      return true;
     forget_interface(header);
     if (auto client = client_for(port, sender); client != port.clients.end()) {
       client->sender = sender;
@@ -281,6 +298,7 @@ private:
     }
   }
 
+  source_filter sources_;
   size_t clients_limit_ = udp_clients_limit();
   std::mutex mutex_;
   unique_fd poll_{::epoll_create1(EPOLL_CLOEXEC)};
@@ -295,13 +313,17 @@ private:
   }};
 };
 
-udp_forwarder::udp_forwarder() = default;
+udp_forwarder::udp_forwarder(std::filesystem::path sources_file)
+  : sources_file_(std::move(sources_file)) {
+  // nop
+}
+
 udp_forwarder::~udp_forwarder() = default;
 
 std::map<size_t, std::string>
 udp_forwarder::set_routes(const std::vector<udp_route>& routes) {
   if (!loop_)
-    loop_ = std::make_unique<loop>();
+    loop_ = std::make_unique<loop>(sources_file_);
   return loop_->set_routes(routes);
 }
 

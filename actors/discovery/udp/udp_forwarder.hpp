@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/address.hpp"
 
+#include <filesystem>
 #include <map>
 #include <memory>
 
@@ -18,6 +19,8 @@ struct udp_target {
 struct udp_route {
   node_address listen;
   std::vector<udp_target> targets;
+  /// Otherwise, the source_filter says who may send to it.
+  bool is_public = false;
 };
 
 /// Passes datagrams between clients and targets, on a thread that starts with
@@ -25,7 +28,8 @@ struct udp_route {
 /// cannot be sent at once is dropped.
 class udp_forwarder {
 public:
-  udp_forwarder();
+  /// @param sources_file That of a source_filter.
+  explicit udp_forwarder(std::filesystem::path sources_file);
   ~udp_forwarder();
 
   /// Replaces all routes.
@@ -36,6 +40,7 @@ public:
 private:
   class loop;
 
+  std::filesystem::path sources_file_;
   std::unique_ptr<loop> loop_;
 };
 

@@ -30,7 +30,8 @@ std::vector<udp_target> udp_targets_of(const backend& one) {
 
 } // namespace
 
-udp_relay::udp_relay(host_finder hosts_of) : hosts_of_(std::move(hosts_of)) {
+udp_relay::udp_relay(host_finder hosts_of, std::filesystem::path sources_file)
+  : hosts_of_(std::move(hosts_of)), forwarder_(std::move(sources_file)) {
   // nop
 }
 
@@ -46,15 +47,13 @@ void udp_relay::sync(const pool_changes& changes, steady_time now) {
   retry_at_ = now + udp_retry_interval;
   std::vector<udp_route> routes;
   std::vector<std::string> owners;
-  std::vector<bool> are_public;
   for (const auto& [name, one] : pools_)
     for (const auto& [backend_name, part] : one->backends)
       for (auto port : part.routing.udp_ports) {
         auto is_public = part.routing.public_udp_ports.contains(port);
         for (const auto& host : hosts_of_(part.routing, is_public)) {
-          routes.push_back({{host, port}, udp_targets_of(part)});
+          routes.push_back({{host, port}, udp_targets_of(part), is_public});
           owners.push_back(name);
-          are_public.push_back(is_public);
         }
       }
   findings_.clear();
@@ -66,7 +65,7 @@ void udp_relay::sync(const pool_changes& changes, steady_time now) {
        -1, codes::port_refused});
   private_sockets_.clear();
   for (size_t index = 0; index < routes.size(); ++index)
-    if (!are_public[index] && !refused.contains(index))
+    if (!routes[index].is_public && !refused.contains(index))
       private_sockets_.push_back(routes[index].listen);
 }
 

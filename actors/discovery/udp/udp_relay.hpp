@@ -16,7 +16,8 @@ public:
   using host_finder
     = std::function<std::vector<std::string>(const route&, bool is_public)>;
 
-  explicit udp_relay(host_finder hosts_of);
+  /// @param sources_file That of a source_filter.
+  udp_relay(host_finder hosts_of, std::filesystem::path sources_file);
 
   /// Applies the changes. It also tries taken ports again.
   void sync(const pool_changes& changes, steady_time now);

@@ -268,10 +268,14 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
   };
   if (!settings.etcd.empty())
     add(make_etcd(settings));
-  if (!bad && settings.dns_listen)
+  auto sources_file = work_dir.parent_path() / "agent" / admitted_sources_file;
+  if (!bad && settings.dns_listen) {
+    auto options = settings.dns;
+    options.sources_file = sources_file;
     add(
-      discovery::make_dns_output(*settings.dns_listen, settings.dns,
+      discovery::make_dns_output(*settings.dns_listen, options,
                                  sources.empty() ? nullptr : sources.front()));
+  }
   if (!bad && settings.uses_haproxy()) {
     discovery::haproxy_options options;
     options.follower = follower("haproxy");
@@ -280,6 +284,7 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
         absolute_or_empty(work_dir / "https/users"), masters);
     options.requests = requests;
     options.sockets_file = work_dir / service_sockets_file;
+    options.sources_file = sources_file;
     add(make_haproxy(settings, work_dir / "haproxy", std::move(options)));
   }
   if (!bad && (settings.nginx || !settings.nginx_socket.empty()))
