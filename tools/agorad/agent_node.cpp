@@ -291,6 +291,7 @@ result<std::shared_ptr<container_host>> make_agent_host(const agent_node_setting
   if (!ports)
     return ports.error();
   auto flags = settings.isolation;
+  flags.starts_tasks = !settings.stops_tasks;
   flags.settings.ports = std::move(*ports);
   flags.settings.write_image_ticket = image_ticket_writer(masters);
   return make_container_host(flags, options);

@@ -248,6 +248,8 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
     return err;
   if (auto err = choose_port_scope(flags.task_ports, options, settings))
     return err;
+  if (auto err = flags.starts_tasks ? check_port_rules(settings) : status{})
+    return err;
   auto gpus = offer_gpus(flags, options);
   // At a boot, the CDI file may come after the agent. Unlike a wrong setting,
   // that gives the exit code after which systemd starts the agent again.

@@ -21,6 +21,8 @@ struct isolation_flags {
   std::string network_users;
   /// Empty: `advertised` after `agorad init` or `join`, and else `open`.
   std::string task_ports;
+  /// False for `stop-tasks`, which must also work without nft.
+  bool starts_tasks = true;
   /// Empty: those of the nodes; see protected_ports().
   std::string protected_ports;
   std::vector<std::string> gpu_devices;

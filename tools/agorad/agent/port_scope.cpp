@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/agent/port_scope.hpp"
 
+#include "actors/agent/firewall/kernel_rules.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/network/machine_addresses.hpp"
 #include "runtime/node/node_program.hpp"
@@ -69,6 +70,16 @@ status choose_port_scope(const std::string& flag, const agent_options& options,
     return fail(errc::invalid_config,
                 "task-ports: needs an IP address in --advertise");
   return {};
+}
+
+status check_port_rules(const isolation_settings& settings) {
+  if (settings.rules.scope == firewall::port_scope::open || ::geteuid() != 0
+      || firewall::can_load_table({"00000000", cni_settings{}.bridge_subnet}))
+    return {};
+  // Unlike that of a wrong setting, this code lets systemd try again.
+  return fail(errc::launch_failed,
+              "nft cannot load the rules that close tasks' ports to "
+              "strangers; install nftables, or set `task-ports = open`");
 }
 
 } // namespace agora

@@ -13,4 +13,8 @@ namespace agora {
 status choose_port_scope(const std::string& flag, const agent_options& options,
                          isolation_settings& settings);
 
+/// Fails for a root agent that cannot guard its ports. It would take tasks with
+/// ports, and fail each.
+status check_port_rules(const isolation_settings& settings);
+
 } // namespace agora

@@ -3,9 +3,7 @@
 #include "tools/agorad/setup/firewall_setup.hpp"
 
 #include "actors/agent/firewall/host_firewall.hpp"
-#include "actors/agent/firewall/kernel_rules.hpp"
 #include "actors/doctor/firewall_checks.hpp"
-#include "runtime/isolation/cni_config.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agorad/setup/node_runner.hpp"
 
@@ -13,22 +11,7 @@
 
 namespace agora::setup {
 
-namespace {
-
-void warn_of_open_ports(const machine& own) {
-  const auto& agent = own.node("agent");
-  auto found = agent.values.find("task-ports");
-  auto scope = found != agent.values.end() ? found->second : "";
-  if (scope != "open" && !is_loopback(own.record.address)
-      && !firewall::can_load_table({"00000000", cni_settings{}.bridge_subnet}))
-    say("Warning: nft cannot load Agora's rules, so anybody reaches the ports "
-        "of tasks, the service ports and DNS; install nftables.");
-}
-
-} // namespace
-
 void advise_on_firewall(const machine& own) {
-  warn_of_open_ports(own);
   auto rules = firewall::read_host_rules();
   auto kind = firewall::closer_of(rules, "input");
   if (kind == doctor::Firewall::NONE || is_loopback(own.record.address))
