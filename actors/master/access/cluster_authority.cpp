@@ -243,6 +243,14 @@ cluster_authority::issue(const Principal& who,
                                   settings_.agent_hosts, own ? own->name : "");
   terms.hosts = without_reserved_hosts(who, std::move(terms.hosts),
                                        cluster_name(state.access(), key()));
+  // The relay takes no node's credential.
+  if (!is_agent && who.level() != Principal::BALANCER
+      && authorize(&who, permission::operate)) {
+    const auto* task = scheduler_task_of(who, state);
+    terms.hosts
+      = without_relay_hosts(std::move(terms.hosts), state.access(),
+                            task != nullptr ? task->agent->hostname : "");
+  }
   auto certificate
     = issue_certificate(key().text(), request.public_key(), terms);
   if (!certificate)

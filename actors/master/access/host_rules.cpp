@@ -86,6 +86,22 @@ permitted_hosts(const session::Principal& who, std::vector<std::string> wanted,
   return wanted;
 }
 
+std::vector<std::string> without_relay_hosts(std::vector<std::string> wanted,
+                                             const access_table& access,
+                                             const std::string& agent_host) {
+  // No master has the address "none", so they all count as remote.
+  auto of_masters = hosts_of_remote_masters(
+    access, agent_host.empty() ? "none" : canonical_host(agent_host), "");
+  auto omitted = std::erase_if(wanted, [&](const std::string& given) {
+    auto host = canonical_host(given);
+    return of_masters.contains(host) && host != "localhost"
+           && host != "127.0.0.1";
+  });
+  if (omitted > 0 && wanted.empty())
+    wanted.emplace_back("localhost");
+  return wanted;
+}
+
 const task_record* scheduler_task_of(const session::Principal& who,
                                      const cluster_state& state) {
   const auto* child = state.find_framework(framework_id{who.framework_id()});

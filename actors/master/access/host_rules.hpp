@@ -28,6 +28,14 @@ without_reserved_hosts(const session::Principal& who,
                        std::vector<std::string> wanted,
                        const std::string& cluster_name);
 
+/// Omits the hosts of the masters' machines, but those of the client's own
+/// agent and loopback. The client's address proves nothing there: a relayed
+/// connection has that of the relaying master.
+/// @param agent_host That of a managed scheduler; empty for another client.
+std::vector<std::string> without_relay_hosts(std::vector<std::string> wanted,
+                                             const access_table& access,
+                                             const std::string& agent_host);
+
 /// The task of a managed scheduler; null for another principal.
 const task_record* scheduler_task_of(const session::Principal& who,
                                      const cluster_state& state);

@@ -52,16 +52,12 @@ struct response_filter {
       filter(list);
     if (!agent.has_holdings())
       return;
-    keep_if(agent.mutable_holdings()->mutable_sums(), [this](const auto& sum) {
-      return sees(sum.role());
-    });
-    for (auto& task : *agent.mutable_holdings()->mutable_preemptible()) {
-      filter(task.mutable_resources());
-      if (sees(task.role()))
-        continue;
-      auto whole = std::exchange(task, {});
-      *task.mutable_resources() = whole.resources();
-    }
+    auto& holdings = *agent.mutable_holdings();
+    for (auto* parts :
+         {holdings.mutable_sums(), holdings.mutable_preemptible()})
+      keep_if(parts, [this](const auto& part) {
+        return sees(part.role());
+      });
   }
 
   void filter(session::FrameworkExplanation& explanation) const {

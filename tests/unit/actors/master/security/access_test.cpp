@@ -446,7 +446,7 @@ TEST_F(SecureMasterTest, AnswersHideOtherTenants) {
          {"machines { answers {} }", "machines { }"},
          {"agents { agents { holdings { sums { role: 'b' } preemptible { "
           "role: 'b' task_id: 't' } } } }",
-          "holdings { preemptible { } }"},
+          "holdings { }"},
          {"forecast { warnings: 'b' roles { role: 'b' } }", "forecast { }"},
          {"explanation { agents { detail: 'b' free { reservations { role: 'b' "
           "} } } }",
