@@ -190,6 +190,16 @@ bool is_unlisted(const service_table& table, const service_entry& service,
              && config == last.version() && !last.promoted());
 }
 
+bool is_hidden_from_balancers(const service_entry& service) {
+  // An older version keeps its rules while it has instances.
+  return !service.record.target().app().http().paths().empty()
+         || std::ranges::any_of(service.instances, [&](const auto& entry) {
+              const auto* spec
+                = service.find_config(entry.second.record.config());
+              return spec != nullptr && !spec->app().http().paths().empty();
+            });
+}
+
 json_value task_view(const service_entry& service,
                      const std::string& instance_id, const instance& which) {
   const auto& record = which.record;

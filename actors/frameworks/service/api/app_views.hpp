@@ -33,6 +33,10 @@ json_value app_view(const service_table& table, const service_entry& service,
 bool is_unlisted(const service_table& table, const service_entry& service,
                  const instance& which);
 
+/// Whether a list of all apps must leave out this one's tasks. Marathon's
+/// balancers read those lists, and would route past its access rules.
+bool is_hidden_from_balancers(const service_entry& service);
+
 /// An app's instance, as Marathon's task.
 json_value task_view(const service_entry& service,
                      const std::string& instance_id, const instance& which);

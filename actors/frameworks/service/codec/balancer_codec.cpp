@@ -136,9 +136,10 @@ void validate_http(const App& app, const std::string& path, findings& found) {
                   && !(label.first == "traefik.enable"
                        && label.second == "false");
          }))
-    found.warn(path + "/paths",
-               "Traefik routes this app by its labels, and does not obey these "
-               "rules; give it a middleware too");
+    found.warn(
+      path + "/paths",
+      "Traefik gets no instances of this app, since it would not obey these "
+      "rules; use Agora's balancer, or a middleware in their place");
   for (const auto& host : http.redirect_from())
     found.require(
       with_domains == 1 && !domains[0].starts_with('*')

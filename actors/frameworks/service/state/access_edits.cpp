@@ -132,14 +132,19 @@ void check_access_edit(const service_entry& service, const Spec& next,
                        findings& found) {
   const auto& present = service.record.target();
   const auto* old = service.old_spec();
-  if (old != &service.record.original() || next.config() != present.config()
-      || next.has_pod())
+  if (old == nullptr || next.config() != present.config() || next.has_pod())
     return;
   auto merged = old->app();
   keep_new_access_rules(present.app(), next.app(), merged);
   if (google::protobuf::util::MessageDifferencer::Equals(merged.http(),
                                                          old->app().http()))
     return;
+  // Only the original takes edits, so this version's return would drop them.
+  if (old != &service.record.original())
+    return found.reject("/http",
+                        "the old version, which still serves, was itself "
+                        "forced over an upgrade, and cannot take this change; "
+                        "finish the upgrade or roll it back first");
   findings own;
   complete_balancer_keys(merged, "", own);
   for (const auto& one : own.errors)

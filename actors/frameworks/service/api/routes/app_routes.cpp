@@ -48,7 +48,8 @@ App as_searched_by_viewer(const App& app) {
 /// `Entries` are those of a map of services.
 template <class Entries>
 http_response list_matching(const api_call& call, const Entries& entries,
-                            const app_embeds& embeds) {
+                            const app_embeds& embeds,
+                            bool is_for_balancers = false) {
   // A search would reveal a command letter by letter.
   if (!call.parameter("cmd").empty()
       && !sees_private_values(call.request.principal))
@@ -66,8 +67,12 @@ http_response list_matching(const api_call& call, const Entries& entries,
   health_judge judge{call.view};
   for (const auto& [id, service] : entries)
     if (service.target() != nullptr && !service.is_pod()
-        && (*passes)(service.target()->app()))
-      list.add(judged_app_view(call, service, embeds, judge));
+        && (*passes)(service.target()->app())) {
+      auto view = judged_app_view(call, service, embeds, judge);
+      if (is_for_balancers && embeds.tasks && is_hidden_from_balancers(service))
+        view.set("tasks", json_array{});
+      list.add(view);
+    }
   return list.finish();
 }
 
@@ -166,8 +171,11 @@ void publish_post(const api_call& call, const std::string& id,
 }
 
 http_response list_apps(api_call& call) {
-  return list_matching(call, visible_services(call),
-                       embeds_of(call, {.counts = true, .deployments = true}));
+  auto embeds = embeds_of(call, {.counts = true, .deployments = true});
+  // Prometheus routes nothing, and differs from balancers only by this slash.
+  auto is_prometheus = call.request.target.find("/apps/?") != std::string::npos;
+  return list_matching(call, visible_services(call), embeds,
+                       !embeds.extensions && !is_prometheus);
 }
 
 http_response get_app(api_call& call) {

@@ -52,6 +52,8 @@ json_value rules_view(const service_table& table) {
 json_array bamboo_tasks(const service_entry& service,
                         const std::set<std::string>& withheld) {
   json_array tasks;
+  if (is_hidden_from_balancers(service))
+    return tasks;
   for (const auto& [id, which] : service.instances) {
     const auto& record = which.record;
     if (auto [host, ports] = endpoints_of(service, record);

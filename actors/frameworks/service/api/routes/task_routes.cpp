@@ -116,7 +116,8 @@ http_response kill_instances(api_call& call, const kill_list& victims,
 
 /// `Entries` are those of a map of services.
 template <class Entries>
-http_response task_list(const api_call& call, const Entries& entries) {
+http_response task_list(const api_call& call, const Entries& entries,
+                        bool is_for_balancers = false) {
   std::set<v1::TaskState> states;
   for (const auto& [name, value] : call.query) {
     if (name != "status" && name != "status[]")
@@ -129,7 +130,8 @@ http_response task_list(const api_call& call, const Entries& entries) {
   std::string lines;
   list_response list{"tasks"};
   for (const auto& [id, service] : entries) {
-    if (service.is_pod())
+    if (service.is_pod()
+        || (is_for_balancers && is_hidden_from_balancers(service)))
       continue;
     if (as_text) {
       if (service.target() != nullptr)
@@ -153,7 +155,7 @@ http_response task_list(const api_call& call, const Entries& entries) {
 } // namespace
 
 http_response list_tasks(api_call& call) {
-  return task_list(call, visible_services(call));
+  return task_list(call, visible_services(call), !call.embeds("agora"));
 }
 
 http_response list_app_tasks(api_call& call) {
