@@ -22,8 +22,10 @@ namespace fs = std::filesystem;
 constexpr auto command_link = "command";
 
 /// Without pipefail, `pg_dumpall | gzip` succeeds whatever the dump does. Bash
-/// stands in for an sh that lacks it, with the echo of that sh.
-v1::CommandInfo with_pipefail(const std::string& text) {
+/// stands in for an sh that lacks it, with the echo of that sh. Without both, a
+/// backup fails, but those that exist can still be loaded and tried.
+v1::CommandInfo with_pipefail(const v1::VolumeWork& work) {
+  const auto& text = work.command();
   v1::CommandInfo command;
   command.set_value(text);
   auto pipe = text.find('|');
@@ -34,12 +36,14 @@ v1::CommandInfo with_pipefail(const std::string& text) {
   constexpr auto script = R"sh(
 (set -o pipefail) 2>/dev/null && exec /bin/sh -o pipefail -c "$1"
 command -v bash >/dev/null && exec bash --posix -O xpg_echo -o pipefail -c "$1"
+[ "$2" = BACKUP ] || exec /bin/sh -c "$1"
 echo "neither sh nor bash has pipefail here, so a failure within its pipe" \
   "would go unnoticed; join the programs by && and a file instead" >&2
 exit 1)sh";
   command.set_shell(false);
   command.set_value("/bin/sh");
-  for (const auto* word : {"sh", "-c", script, "sh", text.c_str()})
+  for (const auto* word : {"sh", "-c", script, "sh", text.c_str(),
+                           v1::VolumeWork::Type_Name(work.type()).c_str()})
     command.add_arguments(word);
   return command;
 }
@@ -77,7 +81,7 @@ container_id start_app_command(containerizer_ptr self,
     "backup-" + std::to_string(std::hash<container_id>{}(task.container)))};
   start.sandbox = app->what.sandbox;
   start.shares_sandbox = true;
-  start.command = with_pipefail(config->volume_work->command());
+  start.command = with_pipefail(*config->volume_work);
   start.user = app->what.config->user;
   start.config = std::move(config);
   if (::symlink(start.container.text().c_str(), (files / command_link).c_str())
