@@ -10,6 +10,7 @@ import json
 import logging
 import re
 import socket
+import subprocess
 import unittest
 
 import exposed
@@ -25,6 +26,8 @@ OPERATOR, _ = public_addresses(100)
 MARK, PAGE = b"mark-of-a-visitor", exposed.LARGE_PAGE_WORDS
 # One app for each way in which a balancer reaches an instance.
 SITES = ("bridge", "cluster", "host")
+# In the range of clouds' metadata services, but that of none.
+LINK_LOCAL = "169.254.77.7"
 
 
 class PublicSite(IdleSite):
@@ -106,6 +109,35 @@ class ExposureTest(unittest.TestCase):
             self.assertEqual(self.reached(self.one, client), set())
         self.assertEqual(setting(self.one, "task-ports"), [])
         self.assertFalse(self.is_advised())
+
+    def test_1_a_neighbour_cannot_route_to_a_container(self):
+        address, = re.findall(r"inet (172\.27\.[\d.]+)", self.site.agora(
+            "exec", "/plain", "--", "ip", "address"))
+        route = f"{address} via {self.one.public}"
+        self.two.shell(f"ip route add {route}")
+        self.addCleanup(self.two.shell, f"ip route delete {route}")
+        for client, count in (self.one, 1), (self.two, 0):
+            with client.entered():
+                self.assertEqual(len(answering([address], ["8080/tcp"])), count)
+
+    def test_1_containers_reach_link_local_servers_only_on_request(self):
+        def reaches_stand_in():
+            return [self.site.tool(
+                "exec", app, "--", "timeout", "5", "wget", "-qO-",
+                f"http://{LINK_LOCAL}/").returncode == 0
+                for app in ("/plain", "/member")]
+
+        # The outside's own web server stands in for a metadata service.
+        address = [*self.site.outside.enter, "ip", "address"]
+        subprocess.check_call([*address, "add", LINK_LOCAL, "dev", "lo"])
+        self.addCleanup(subprocess.check_call,
+                        [*address, "delete", f"{LINK_LOCAL}/32", "dev", "lo"])
+        peers.apply(self.site, plain_app("member", network="cluster"))
+        self.addCleanup(self.site.insist, "app", "destroy", "/member", "--wait")
+        self.assertEqual(reaches_stand_in(), [False, False])
+        self.addCleanup(configure, self.one, "allow-metadata", "false")
+        configure(self.one, "allow-metadata", "true")
+        await_equal(self, reaches_stand_in, [True, True])
 
     def test_1_probe_of_all_ports_finds_no_other_way_to_tasks(self):
         self.site.outside.probe(self.one, ["80/tcp", "443/tcp"], optional=[

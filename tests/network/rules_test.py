@@ -88,7 +88,11 @@ class RulesTest(ProjectTest):
         self.await_inside("ls /late; cat /store/row", "/late\nkept")
         self.assertNotIn("restarts", self.up())
         self.enter("typo", app={})
-        self.assertIn("its new image has no VOLUME /store", self.up())
+        self.assertIn("its new image has no VOLUME /store", self.up(status=1))
+        self.enter("typo", app={"volumes": ["/store"]})
+        self.up()
+        self.assertEqual(self.inside("test ! -e /late && cat /store/row"),
+                         "kept")
 
     def test_an_images_volume_goes_where_its_service_may_run(self):
         self.enter("placed", **{name: {

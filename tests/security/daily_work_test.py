@@ -118,6 +118,17 @@ class DailyWorkTest(TwoTenantsTest):
         self.assertEqual(
             self.shell("alpha", "echo $V", "--secret=V=two").stdout, "new\n")
 
+    def test_an_empty_value_replaces_a_secret_only_on_request(self):
+        def value():
+            return self.shell("alpha", "echo $V", "--secret=V=kept").stdout
+
+        words = "--tenant=alpha", "secret", "set", "kept"
+        self.agora(*words, stdin="sesame")
+        self.assertEqual(self.tool(*words, stdin="").returncode, 2)
+        self.assertEqual(value(), "sesame\n")
+        self.agora(*words, "--allow-empty", stdin="")
+        self.assertEqual(value(), "\n")
+
     def test_a_password_with_a_final_newline_gets_a_warning(self):
         for value, warns in ("a\n", True), ("a", False), ("a\nb\n", False):
             done = self.tool("secret", "set", "word", stdin=value)

@@ -192,6 +192,22 @@ class Definitions(DefinitionTest):
             self.assertIn("too large", self.dry_run(text).json["details"])
         self.assertEqual(self.dry_run(APP + "#" * 300_000).status, 413)
 
+    def test_nothing_is_ignored_that_keeps_data_or_strangers_out(self):
+        dump = "backup: {to: r, command: dump, restore: load"
+        for line, error in [
+                ("volume: {data: 1}", "did you mean volumes?"),
+                ("container: {volume: []}", "did you mean volumes?"),
+                ("backups: {to: r}", "did you mean backup?"),
+                ("https: {paths: {/: {allow: [10.0.0.1]}}}", "mean http?"),
+                ("allow: [/web]", "network: cluster"),
+                ("schedule: '@daily'", "looks like a job"),
+                (f"volumes: {{a: 1, b: 1}}\n{dump}}}", "dumpSuffices")]:
+            with self.subTest(line):
+                self.assertIn(
+                    error, self.deploy(f"id: vital\ncmd: date\n{line}", 1))
+        self.read(f"cmd: date\nvolumes: {{a: 1, b: 1}}\n"
+                  f"{dump}, dumpSuffices: true}}")
+
     def test_warnings_name_what_was_meant(self):
         for line, warning in [
                 ("instance: 3", "did you mean instances?"),
@@ -199,7 +215,6 @@ class Definitions(DefinitionTest):
                 ("require_ports: true", "did you mean requirePorts?"),
                 ("memory: 1", "did you mean mem?"),
                 ("domain: a", "did you mean domains?"),
-                ("container: {volume: []}", "did you mean volumes?"),
                 ("healthChecks: [{interval: 1}]", "mean intervalSeconds?"),
                 ("  \xa0-u", "/cmd: has a no-break space"),
                 ("env:\n  A:\n    secret:\xa0a", "text and not a secret"),

@@ -336,14 +336,13 @@ class Commands(DeletionTest):
         self.assertIn("/bandwidth? [y/N] agora: not confirmed",
                       self.on_terminal("", "apply", file)[1])
 
-    def test_a_terminal_is_asked_before_a_job_runs_as_an_app(self):
+    def test_a_job_does_not_run_as_an_app(self):
         self.start()
         file = self.file({"id": "/report", "cmd": "true", "schedule": "@daily"})
         for command in ("app", "deploy"), ("apply",):
             code, shown = self.on_terminal("", *command, file)
             self.assertEqual((code, self.app("list")), (1, "no apps\n"))
-            self.assertRegex(shown, "(?s)`agora job deploy`.*as an app")
-        self.app("deploy", file)
+            self.assertIn("`agora job deploy`", shown)
 
     def test_a_rollback_says_what_it_undoes(self):
         self.start()

@@ -2,13 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """A backup is judged by its pipes, its size and a trial restore."""
 import json
+import pathlib
+import re
 import subprocess
 
 import volume_work_test
 from backup_jobs_test import DUMP
 from cluster import BIN, eventually
 from data_fixture import DataTest
-from images import write_layout
+from images import entry, write_layout
 from restic_fixture import PASSWORD
 
 
@@ -30,6 +32,21 @@ class SizeTest(DataTest):
         self.back_up("right", "--accept")
         self.back_up("still")
         self.assertEqual(self.stored("/dump"), ["still"])
+
+    def test_a_pipe_that_no_shell_can_check_gives_no_backup(self):
+        if subprocess.run(["dash", "-c", "set -o pipefail"],
+                          capture_output=True).returncode == 0:
+            self.skipTest("this dash has pipefail")
+        libraries = re.findall(r"/\S+", subprocess.check_output(
+            ["ldd", "/bin/dash"], text=True))
+        files = {"/bin/sh": "/bin/dash", **dict(zip(libraries, libraries))}
+        self.install(
+            {**DUMP, "command": "{ echo half; false; } | cat"},
+            image=write_layout(self.place / "image", [
+                entry(name[1:], pathlib.Path(source).read_bytes())
+                for name, source in files.items()]))
+        self.assertIn("pipefail", self.refused("volume", "backup", "/db"))
+        self.assertEqual(self.stored("/dump"), [])
 
     def test_an_empty_backup_is_reported_until_it_is_accepted(self):
         self.install({"keep": 1})
@@ -74,6 +91,8 @@ class TrialTest(DataTest):
         self.assertEqual([one["has_passed"] for one in json.loads(self.agora(
             "volume", "backups", "/db", "-o", "json"))["backups"]],
             [True, False])
+        self.assertIn("has failed its last trial",
+                      self.refused("volume", "restore", "/db"))
         self.assertEqual(inside("cat /data/rows"), "bad\n")
         self.assertEqual(self.await_task("/db")["id"], task["id"])
         eventually(lambda: len(self.volumes("agent1")) == 1)

@@ -38,7 +38,7 @@ class LostDiskTest(DataTest):
         self.agora("app", "scale", "/db", "0", "--wait")
         self.cluster.stop("agent1")
         shutil.rmtree(self.cluster.directory / "agent1/volumes")
-        said = self.said("--timeout", "1s", "volume", "restore", "--all")
+        said = self.refused("--timeout", "1s", "volume", "restore", "--all")
         self.assertIn("have not said whether they have the data", said)
         self.assertNotIn("no app awaits", said)
         self.agora("app", "scale", "/db", "1")

@@ -75,7 +75,7 @@ class Database:
                "backup": {"to": "offsite", "keep": 1}}
         app["backup"].update(
             {"command": f"{engine.dump} | gzip",
-             "restore": f"gunzip | {engine.load}"}
+             "restore": f"gunzip | {engine.load}", "dumpSuffices": True}
             if self.dumps else {"files": "stopped"})
         if self.shared:
             app["container"] = {"volumes": [

@@ -132,7 +132,6 @@ TEST(ShortKeysTest, AStrayKeyOfNetworksIsOneWarningAndHasNoEffect) {
   const std::vector<std::pair<std::string, std::string>> cases{
     {"cmd: x", "network: BRIDGE"},
     {"cmd: x", "network: {groups: [dev]}"},
-    {"cmd: x", "allow: 7"},
     {"cmd: x", "bandwidth: fast"}};
   for (const auto& [keys, stray] : cases) {
     const read_keys app{(keys + ", ").append(stray)};
@@ -189,6 +188,7 @@ TEST(ShortKeysTest, MistakesOnTheClusterNetworkAreErrors) {
     {"network: cluster, networks: [{name: n}, {name: cluster}]", "first item"},
     {"network: cluster, alow: [web]", "did you mean allow?"},
     {"network: cluster, allow: [search: /api]", "remove the space"},
+    {"allow: [/web]", "network: cluster"},
     {"network: [cluster]", "network: cluster"},
     {"networks: [cluster]", "network: cluster"},
     {"networks: [{name: cluster}], allow: []", "network: cluster"},

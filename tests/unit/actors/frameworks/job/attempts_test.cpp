@@ -120,6 +120,24 @@ TEST_F(JobMachineTest, AtMostOnceWaitsForItsAgentUntilAUserGivesUp) {
   EXPECT_EQ(history("/a"), "REQUESTED RUNNING");
 }
 
+TEST_F(JobMachineTest, ATimeoutEndsTheWaitForAnAgentWithoutASecondStart) {
+  for (const std::string keys :
+       {"retries: 0", "retries: 1, atMostOnce: true"}) {
+    SCOPED_TRACE(keys);
+    stored.clear();
+    fail_over();
+    deploy("/a", keys + ", timeout: 10m");
+    start("/a");
+    report(launch("/a"), v1::TASK_UNREACHABLE);
+    wait(9 * one_minute);
+    fail_over();
+    EXPECT_EQ(history("/a"), "RUNNING");
+    wait(2 * one_minute);
+    EXPECT_EQ(history("/a"), "TIMEOUT");
+    EXPECT_THAT(offer(100, "a2"), IsEmpty());
+  }
+}
+
 TEST_F(JobMachineTest, OnlyAJobThatMayRepeatReplacesAnUnreachableTask) {
   for (const auto& [keys, starts] :
        std::map<std::string, size_t>{{"retries: 0", 0},

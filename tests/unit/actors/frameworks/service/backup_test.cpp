@@ -189,6 +189,12 @@ TEST_F(BackupJobsTest, UsersAndAppsKeepTheirOwnJobs) {
   EXPECT_NE(companion.view().jobs.find("/db/_backup"), nullptr);
 }
 
+TEST_F(BackupJobsTest, WithoutKeepAYearOfHourlyBackupsStays) {
+  install();
+  EXPECT_GE(companion.view().jobs.find("/db/_backup")->backup->work().keep(),
+            365U * 24);
+}
+
 TEST_F(BackupJobsTest, RefusesBadKeys) {
   for (const std::string keys :
        {"'to':'a/b'", "'keep':0", "'files':'live'", "'schedule':'often'",

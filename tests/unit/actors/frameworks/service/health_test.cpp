@@ -252,9 +252,9 @@ TEST_F(AppHealthTest, IgnoresACauseThatAnOlderSchedulerLeftBehind) {
 }
 
 TEST_F(AppHealthTest, WarningsAndErrorsHaveCodes) {
-  auto got = request("PUT", "/v2/apps/web", "{'cmd':'x','schedule':'daily'}");
+  auto got = request("PUT", "/v2/apps/web", "{'cmd':'x','stray':'daily'}");
   EXPECT_THAT(std::string{field_value(got.raw.headers, "Agora-Warning-Codes")},
-              HasSubstr("looks_like_job"));
+              HasSubstr("unknown_key"));
   got = request("PUT", "/agora/nothing", "{}");
   EXPECT_EQ(field_value(got.raw.headers, "Agora-Code"), "unknown_request");
 }

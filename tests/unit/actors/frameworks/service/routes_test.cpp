@@ -324,9 +324,8 @@ TEST_F(RoutesTest, OnlyAppliedChangesAreAudited) {
             200);
   ask("POST", "/v2/apps", R"({"id":"new","cmd":"x"})");
   // This route has no dry run.
-  auto applied = ask("DELETE", "/agora/balancers/lb?dryRun=true");
-  EXPECT_THAT(std::string{field_value(applied.headers, "Agora-Warning")},
-              HasSubstr("was applied"));
+  EXPECT_EQ(ask("DELETE", "/agora/balancers/lb?dryRun=true").status, 400);
+  EXPECT_LT(ask("DELETE", "/agora/balancers/lb").status, 300);
   std::vector<std::string> audited;
   for (const auto& record : node.guard->take_audit())
     audited.push_back(record.action() + " " + record.target());

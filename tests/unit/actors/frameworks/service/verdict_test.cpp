@@ -184,7 +184,7 @@ TEST_F(VerdictTest, AFailingPageFailsAFirstDeploymentButNotTheHealth) {
   EXPECT_EQ(health_now()["state"].text(), "fine");
 }
 
-TEST_F(VerdictTest, AFailingPageFailsNoWaitThatBeginsLongAfterItsRelease) {
+TEST_F(VerdictTest, AFailingPageFailsLaterWaitsButNoLaterProjectRelease) {
   auto state_of_new_wait = [this] {
     auto health = get("/agora/health/web");
     return health["services"].items().at(0)["verdict"]["state"].text();
@@ -194,10 +194,19 @@ TEST_F(VerdictTest, AFailingPageFailsNoWaitThatBeginsLongAfterItsRelease) {
   balancers = {{"one", {"v1"}}};
   page_failures = {{"v1", 500}};
   release("v1", 8080, with_domain);
+  auto fails_new_release = [this] {
+    const auto& context = machine->view().context;
+    return machine->commands()
+      .releases()
+      .judge(*context.table.find("/web"), context.now)
+      .has_failed;
+  };
   run_for(50'000);
   EXPECT_EQ(state_of_new_wait(), "FAILED");
+  EXPECT_TRUE(fails_new_release());
   run_for(900'000);
-  EXPECT_EQ(state_of_new_wait(), "SUCCEEDED");
+  EXPECT_EQ(state_of_new_wait(), "FAILED");
+  EXPECT_FALSE(fails_new_release());
 }
 
 TEST_F(VerdictTest, AFullStateTakesKillsAndSitesThatOnlyDelete) {
