@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/web/api/cluster_api.hpp"
 #include "actors/web/master_routes.hpp"
 #include "actors/web/summaries.hpp"
 #include "runtime/base/text_file.hpp"
@@ -44,11 +45,7 @@ void write_preemption_row(json_stream& out,
 
 status summarize_demands(master_reader& reader, const exchange& asked,
                          json_stream& out) {
-  session::ToolRequest request;
-  auto& query = *request.mutable_get_demands();
-  if (auto id = asked.query("framework_id"); !id.empty())
-    query.mutable_framework_id()->set_value(id);
-  auto response = reader.ask(std::move(request));
+  auto response = ask_twin(reader, asked, "listDemands", "framework_id");
   if (!response)
     return response.error();
   const auto& list = response->demands();

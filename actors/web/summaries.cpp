@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/summaries.hpp"
 
+#include "actors/web/api/cluster_api.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/master_routes.hpp"
 #include "runtime/contract/guarded_changes.hpp"
@@ -118,9 +119,9 @@ void write_security(json_stream& out, const session::SecurityStatus& security) {
   out.end();
 }
 
-status summarize_status(master_reader& reader, const exchange& /*asked*/,
+status summarize_status(master_reader& reader, const exchange& asked,
                         json_stream& out) {
-  auto response = reader.ask(&ToolRequest::mutable_get_status);
+  auto response = ask_twin(reader, asked, "getStatus");
   auto masters = response ? reader.masters() : response.error();
   if (!masters)
     return masters.error();
@@ -265,11 +266,9 @@ status summarize_reservations(master_reader& reader, const exchange& /*asked*/,
 
 status summarize_credentials(master_reader& reader, const exchange& asked,
                              json_stream& out) {
-  ToolRequest request;
-  (asked.query("all") == "true" ? request.mutable_get_credentials()
-                                : request.mutable_get_tokens())
-    ->set_after(asked.query("after"));
-  auto got = reader.ask(std::move(request));
+  auto got = ask_twin(
+    reader, asked,
+    asked.query("all") == "true" ? "listCredentials" : "listTokens", "after");
   if (!got)
     return got.error();
   out.key("next").text(got->access().next()).key("credentials").array();
@@ -291,10 +290,7 @@ status summarize_credentials(master_reader& reader, const exchange& asked,
 
 status summarize_explanation(master_reader& reader, const exchange& asked,
                              json_stream& out) {
-  ToolRequest request;
-  request.mutable_explain_framework()->mutable_framework_id()->set_value(
-    asked.query("framework_id"));
-  auto response = reader.ask(std::move(request));
+  auto response = ask_twin(reader, asked, "explainFramework", "framework_id");
   if (!response)
     return response.error();
   out.key("summary").text(response->explanation().summary());

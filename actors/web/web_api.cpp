@@ -4,7 +4,6 @@
 
 #include "actors/doctor/checks.hpp"
 #include "actors/doctor/survey.hpp"
-#include "actors/notify/requests.hpp"
 #include "actors/web/api/cluster_api.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/history_route.hpp"
@@ -16,12 +15,9 @@
 #include "actors/web/usage_history.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/release.hpp"
-#include "runtime/http/request_authentication.hpp"
 #include "runtime/http/viewer_reply.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/security/project_access.hpp"
-
-#include "agora/network/requests.pb.h"
 
 namespace agora::web {
 
@@ -63,17 +59,6 @@ answer describe_client(const exchange& asked) {
   return uncached_json(out.end().take());
 }
 
-answer end_login(master_reader& reader, const exchange& asked) {
-  auto given
-    = parse_authorization(field_value(asked.request.headers, "Authorization"));
-  session::ToolRequest request;
-  request.set_end_login(given ? given->token : "");
-  auto done = reader.ask(std::move(request));
-  if (!done)
-    return done.error();
-  return uncached_json("{}");
-}
-
 answer diagnose_cluster(master_reader& reader, const exchange& asked) {
   const doctor::survey leader{[&](session::ToolRequest request) {
     return reader.ask(std::move(request));
@@ -103,18 +88,6 @@ answer diagnose_apps(master_reader& reader, const exchange& asked) {
   return uncached_json(to_json_answer(found));
 }
 
-answer describe_network(master_reader& reader, const exchange&) {
-  session::ToolRequest request;
-  request.set_get_network("");
-  auto response = reader.ask(std::move(request));
-  if (!response)
-    return response.error();
-  network::Overview seen;
-  if (!seen.ParseFromString(response->network()))
-    return fail(errc::malformed_message, "The master's answer is malformed");
-  return uncached_json(to_json_answer(seen));
-}
-
 answer relay_exec(const master_handles& node, const exchange& asked) {
   if (asked.target.path.size() != 1 || asked.request.body.empty())
     return fail(errc::invalid_argument,
@@ -128,11 +101,6 @@ answer relay_exec(const master_handles& node, const exchange& asked) {
   return to ? relay_call(asked, *to) : to.error();
 }
 
-answer list_channels(master_reader& reader, const exchange&) {
-  auto list = notify::ask(reader, notify::Request::LIST);
-  return list ? answer{uncached_json(to_json_answer(*list))} : list.error();
-}
-
 leader_routes::handler summary(decltype(&summarize_status) write) {
   return [write](master_reader& reader, const exchange& asked) -> answer {
     json_stream out;
@@ -140,6 +108,10 @@ leader_routes::handler summary(decltype(&summarize_status) write) {
       return bad;
     return uncached_json(out.end().take());
   };
+}
+
+leader_routes::handler twin(std::string_view name) {
+  return std::bind_front(serve_twin, name);
 }
 
 leader_routes::handler forwarded(const leader_routes& leader,
@@ -154,6 +126,56 @@ leader_routes::handler forwarded(const leader_routes& leader,
     if (find != agent_destination)
       relayed.reply = hiding_private_values(asked.request, asked.reply);
     return to ? forward_to(*via, relayed, *to) : to.error();
+  };
+}
+
+/// The routes that are no row of the operator table, because they reshape or
+/// combine its answers. A new request gets only a route below /agora/v1.
+std::vector<leader_routes::row> leader_rows(const leader_routes& leader) {
+  using enum permission;
+  using enum lane;
+  constexpr auto projects = true;
+  constexpr auto no_projects = false;
+  return {
+    {"GET", "agora/status", view, quick, projects, summary(summarize_status)},
+    {"GET", "agora/explain", view, quick, projects,
+     summary(summarize_explanation)},
+    {"GET", "agora/frameworks", view, quick, projects,
+     summary(summarize_frameworks)},
+    {"GET", "agora/agents", view, bulk, projects, summary(summarize_agents)},
+    {"GET", "agora/demands", view, bulk, projects, summary(summarize_demands)},
+    {"GET", "agora/changed-secrets", view, bulk, projects,
+     summary(summarize_changed_secrets)},
+    {"GET", "agora/reservations", view, bulk, projects,
+     summary(summarize_reservations)},
+    {"GET", "agora/roles", view, bulk, projects, summary(summarize_roles)},
+    {"GET", "agora/tasks", view, bulk, projects, summary(summarize_tasks)},
+    {"GET", "agora/history", view, bulk, projects, serve_history},
+    {"GET", "agora/credentials", administer, bulk, no_projects,
+     summary(summarize_credentials)},
+    {"GET", "agora/doctor", view, bulk, projects, diagnose_cluster},
+    {"GET", "agora/app-doctor", view, bulk, projects, diagnose_apps},
+    {"GET", "agora/network", view, bulk, projects, twin("getNetwork")},
+    {"GET", "agora/notifications", view, quick, no_projects,
+     twin("listChannels")},
+    {"POST", "agora/logout", view, quick, no_projects, twin("logOut")},
+    {"POST", "agora/maintenance", administer, quick, no_projects,
+     summary(change_maintenance)},
+    {"POST", "agora/drill", view, bulk, no_projects, serve_posted_drill},
+    {"POST", "agora/v1/advice", view, bulk, projects, serve_advice},
+    {"POST", "agora/v1/drill", view, bulk, no_projects, serve_drill},
+    {"GET", "agora/v1/zone-drill", view, bulk, no_projects, serve_zone_drill},
+    {"POST", "agora/v1/moves", operate, bulk, projects, serve_move},
+    {"POST", "agora/v1/restores", operate, bulk, projects, serve_restore},
+    // The scheduler or the agent decides on more than `view`, by the ticket.
+    {"GET, POST, DELETE", "agora/v1/rebalance", view, bulk, no_projects,
+     serve_rebalance},
+    {"GET, POST, PUT, PATCH, DELETE", "agora/services", view, quick, projects,
+     forwarded(leader, services_destination)},
+    {"GET, POST, PUT, PATCH, DELETE", "services", view, quick, projects,
+     forwarded(leader, own_services_destination)},
+    {"GET, POST", "agora/agent", view, quick, projects,
+     forwarded(leader, agent_destination)},
   };
 }
 
@@ -184,56 +206,8 @@ void add_web_api(router& routes, master_handles& node,
         sso->add_metrics(all);
         of_api(all);
       };
-  auto add_read = [&](const char* path, lane where, auto write) {
-    leader.add(path, "GET", permission::view, where, summary(write));
-  };
-  add_read("agora/status", lane::quick, summarize_status);
-  add_read("agora/explain", lane::quick, summarize_explanation);
-  add_read("agora/frameworks", lane::quick, summarize_frameworks);
-  add_read("agora/agents", lane::bulk, summarize_agents);
-  add_read("agora/demands", lane::bulk, summarize_demands);
-  add_read("agora/changed-secrets", lane::bulk, summarize_changed_secrets);
-  add_read("agora/reservations", lane::bulk, summarize_reservations);
-  add_read("agora/roles", lane::bulk, summarize_roles);
-  add_read("agora/tasks", lane::bulk, summarize_tasks);
-  leader.add("agora/history", "GET", permission::view, lane::bulk,
-             serve_history);
-  leader.add("agora/credentials", "GET", permission::administer, lane::bulk,
-             summary(summarize_credentials));
-  leader.add("agora/doctor", "GET", permission::view, lane::bulk,
-             diagnose_cluster);
-  leader.add("agora/app-doctor", "GET", permission::view, lane::bulk,
-             diagnose_apps);
-  leader.add("agora/drill", "POST", permission::view, lane::bulk,
-             serve_posted_drill);
-  leader.add("agora/v1/advice", "POST", permission::view, lane::bulk,
-             serve_advice);
-  leader.add("agora/v1/drill", "POST", permission::view, lane::bulk,
-             serve_drill);
-  leader.add("agora/v1/zone-drill", "GET", permission::view, lane::bulk,
-             serve_zone_drill);
-  leader.add("agora/v1/moves", "POST", permission::operate, lane::bulk,
-             serve_move);
-  leader.add("agora/v1/restores", "POST", permission::operate, lane::bulk,
-             serve_restore);
-  // The scheduler decides on more than `view`, by the ticket.
-  leader.add("agora/v1/rebalance", "GET, POST, DELETE", permission::view,
-             lane::bulk, serve_rebalance);
-  leader.add("agora/network", "GET", permission::view, lane::bulk,
-             describe_network);
-  leader.add("agora/notifications", "GET", permission::view, lane::quick,
-             list_channels);
-  leader.add("agora/logout", "POST", permission::view, lane::quick, end_login);
-  leader.add("agora/maintenance", "POST", permission::administer, lane::quick,
-             summary(change_maintenance));
-  // The destination decides on more than `view`, by the ticket.
-  leader.add("agora/services", "GET, POST, PUT, PATCH, DELETE",
-             permission::view, lane::quick,
-             forwarded(leader, services_destination));
-  leader.add("services", "GET, POST, PUT, PATCH, DELETE", permission::view,
-             lane::quick, forwarded(leader, own_services_destination));
-  leader.add("agora/agent", "GET, POST", permission::view, lane::quick,
-             forwarded(leader, agent_destination));
+  for (const auto& row : leader_rows(leader))
+    leader.add(row);
 }
 
 } // namespace agora::web

@@ -7,6 +7,7 @@
 #include "actors/web/api/backup_route.hpp"
 #include "actors/web/api/node_relay.hpp"
 #include "actors/web/api/route_binding.hpp"
+#include "runtime/base/check.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/security/client_credentials.hpp"
@@ -90,6 +91,13 @@ answer dispatch(const leader_routes& leader, exchange& asked) {
                              serve_row, leader.node, route, found.captures)));
 }
 
+const api_route& route_named(std::string_view name) {
+  auto routes = api_routes();
+  auto route = std::ranges::find(routes, name, &api_route::name);
+  AGORA_CHECK(route != routes.end());
+  return *route;
+}
+
 /// It is no secret, and a client needs it before it can show a token.
 answer send_ca(const exchange&) {
   auto own = process_credentials();
@@ -101,6 +109,35 @@ answer send_ca(const exchange&) {
 }
 
 } // namespace
+
+result<session::ToolResponse> ask_twin(master_reader& reader,
+                                       const exchange& asked,
+                                       std::string_view twin,
+                                       const std::string& passed) {
+  const auto& route = route_named(twin);
+  std::vector<std::string> captures;
+  http_fields query;
+  if (auto value = asked.query(passed);
+      route.path().find('{') != std::string_view::npos)
+    captures.push_back(std::move(value));
+  else if (!passed.empty() && !value.empty())
+    query.emplace_back(passed, std::move(value));
+  auto request = bind_request(route, captures, query, {});
+  if (!request)
+    return request.error();
+  add_defaults(asked, *request);
+  return reader.ask(std::move(*request));
+}
+
+answer serve_twin(std::string_view twin, master_reader& reader,
+                  const exchange& asked) {
+  auto whole = route_named(twin);
+  whole.page_keys = {};
+  auto response = ask_twin(reader, asked, twin);
+  auto text = response ? encode_answer(whole, std::move(*response), {})
+                       : response.error();
+  return text ? answer{uncached_json(std::move(*text))} : text.error();
+}
 
 result<std::string> idempotency_key_of(const exchange& asked) {
   constexpr size_t key_bytes = 256;
