@@ -4,6 +4,7 @@
 
 #include "runtime/base/replace_file.hpp"
 #include "runtime/network/address_plan.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <algorithm>
@@ -40,6 +41,20 @@ status guest_ports::add(const std::filesystem::path& group,
       "/proc/sys/net/ipv4/conf/" + place.host_link + "/route_localnet", "1");
   auto err = replace_file(group / "guest", key);
   return err ? err : rules_.add_guest(key, guest);
+}
+
+status group_masqueraded_link(const cni_network& network,
+                              const network_attachment& place) {
+  auto masquerades = [](const json_value& plugin) {
+    const auto& type = plugin["type"].text();
+    return (type == "bridge" || type == "ptp") && plugin["ipMasq"].is_true();
+  };
+  // Without ip, the machine has no tunnel.
+  if (std::ranges::none_of(network.plugins, masquerades)
+      || place.host_link.empty() || find_host_program("ip").empty())
+    return {};
+  return network::run_command("ip link set dev " + place.host_link + " group "
+                              + std::to_string(masqueraded_link_group));
 }
 
 void release_guest(rule_keeper& rules, const std::filesystem::path& group) {

@@ -30,6 +30,11 @@ private:
   google::protobuf::RepeatedPtrField<v1::NetworkInfo::PortMapping> mappings_;
 };
 
+/// Lets the tunnel take what a named network's task sends to other machines, if
+/// that network masquerades. Another would lose its tasks' addresses there.
+status group_masqueraded_link(const cni_network& network,
+                              const network_attachment& place);
+
 /// Withdraws the group's rules, if it has any, before its address is given
 /// back.
 void release_guest(rule_keeper& rules, const std::filesystem::path& group);

@@ -11,6 +11,10 @@ namespace agora::firewall {
 
 inline constexpr const char* bridge_device = "agora0";
 
+/// The group of the named networks' links whose tasks send under the machine's
+/// address.
+inline constexpr uint32_t masqueraded_link_group = 7053;
+
 /// Port 53 of a gateway leads here. A name server of the host may hold port 53
 /// of all addresses, and only root can take this one.
 inline constexpr uint16_t resolver_port = 653;

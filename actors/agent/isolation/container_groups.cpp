@@ -84,10 +84,21 @@ status container_groups::attach_to_cluster(const std::string& key,
   return err || added.empty() ? err : ports.add(directory, key, added.back());
 }
 
+status container_groups::attach_to_named(const std::string& key,
+                                         const container_config& config,
+                                         int number) const {
+  const cni_attachments group{cni_, group_directory(work_dir_, config.group)};
+  const auto& wanted = config.options.networks.at(number);
+  const auto& named = networks_.at(wanted.name());
+  auto err = group.add(number, key, named, wanted);
+  auto added = group.list();
+  return err || added.empty()
+           ? err
+           : firewall::group_masqueraded_link(named, added.back());
+}
+
 status container_groups::attach(const std::string& key,
                                 const container_config& config) const {
-  auto directory = group_directory(work_dir_, config.group);
-  const cni_attachments group{cni_, directory};
   const auto& options = config.options;
   if (options.network == network_mode::bridge)
     return attach_to_bridge(key, config);
@@ -98,10 +109,9 @@ status container_groups::attach(const std::string& key,
   if (std::ranges::any_of(options.networks, is_configured))
     sync_membership(container_directory(work_dir_, key));
   for (auto number = 0; const auto& wanted : options.networks) {
-    if (auto err
-        = is_configured(wanted)
-            ? group.add(number, key, networks_.at(wanted.name()), wanted)
-            : attach_to_cluster(key, config, number))
+    if (auto err = is_configured(wanted)
+                     ? attach_to_named(key, config, number)
+                     : attach_to_cluster(key, config, number))
       return fail(code_of(err),
                   "network " + wanted.name() + ": " + text_of(err));
     ++number;

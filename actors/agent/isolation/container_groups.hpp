@@ -54,6 +54,8 @@ private:
   status attach(const std::string& key, const container_config& config) const;
   status attach_to_bridge(const std::string& key,
                           const container_config& config) const;
+  status attach_to_named(const std::string& key, const container_config& config,
+                         int number) const;
   status attach_to_cluster(const std::string& key,
                            const container_config& config, int number) const;
   status detach(const std::filesystem::path& group) const;

@@ -185,6 +185,7 @@ chain divert_forwarded {
   # The tunnel would give a stranger's request this machine's address.
   iifname @links goto divert
   iifname $bridge_link goto divert
+  iifgroup $masqueraded goto divert
 }
 
 # An answer takes the way of its request.
@@ -254,6 +255,7 @@ std::string table_script(const node_layout& layout) {
   define("tunnel", fmt::format("\"{}\"", tunnel_device));
   define("wireguard", fmt::format("\"{}\"", layout.wireguard_device()));
   define("bridge_link", fmt::format("\"{}\"", firewall::bridge_device));
+  define("masqueraded", firewall::masqueraded_link_group);
   define("diverted", diverted_bit);
   define("marked", marked_bit);
   define("trusted", trusted_mark);
