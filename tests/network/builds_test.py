@@ -5,15 +5,18 @@ import json
 import logging
 import os
 import shlex
+import socket
 import unittest
 
 import images
 import internet
-from fixture import Site
-from host import REGISTRY
+from fixture import OUTSIDE, Site, serve_dns
+from host import CLIENT, REGISTRY
+from peer import spawn
 from peers import wait
 from sanitizers import IS_SANITIZED
 from tutorial_test import ROOT
+from witness import Witness
 
 STORED = ROOT / "tests/compatibility/images/kept-1.tar.xz"
 STORED_IMAGE = \
@@ -31,8 +34,7 @@ STAGES = f"""{BASE} AS tools
 ARG WORD
 RUN --mount=type=secret,id=key --mount=type=cache,target=/kept \\
     mkdir /out; cd /out; echo $WORD >>/kept/words; cp /kept/words .; \\
-    rev /run/secrets/key >key; cp /proc/self/uid_map .; \\
-    cp /etc/resolv.conf .; chown -R web .
+    rev /run/secrets/key >key; cp /proc/self/uid_map .; chown -R web .
 {BASE} AS chosen
 COPY --from=tools /out /www
 COPY --from=more note /www
@@ -59,8 +61,12 @@ class BuildsTest(unittest.TestCase):
         cls.site = site = Site()
         cls.host = host = site.hosts[0]
         publish_base(site)
-        # Name servers on loopback must reach a build too.
-        host.shell("echo nameserver 127.0.0.1 >>/etc/resolv.conf")
+        # Name servers on loopback must answer a build too.
+        with host.entered():
+            link = socket.socket(type=socket.SOCK_DGRAM)
+        link.bind(("127.0.0.1", 53))
+        spawn(serve_dns, link, CLIENT)
+        host.shell("echo nameserver 127.0.0.1 >/etc/resolv.conf")
         # A disk of its own, which a test can fill.
         host.shell(f"""truncate -s 600M /srv/disk; mkfs.ext4 -q /srv/disk
             mount -o loop /srv/disk /srv/data
@@ -164,13 +170,72 @@ class BuildsTest(unittest.TestCase):
             self.type(f"WORD={word} agora up --domain parts.example --wait")
         self.assertEqual(self.page("words"), "first\nsecond\n")
         self.assertEqual(self.page("key") + self.page("note"), "emases\nnoted")
-        self.assertIn("nameserver 127.0.0.1", self.page("resolv.conf"))
         self.assertEqual(self.page("uid_map").split(),
                          ["0", "2013265920", "65536"])
         self.assertEqual(self.type(
             "agora exec /parts/web -- stat -c %u /www/key /checked"),
             "1234\n0\n")
         self.type("grep -rqs sesame /srv/data/local/builds", 1)
+
+    def witnesses(self):
+        """On loopback and outside, and a script that visits both as $WHO."""
+        near = self.enterContext(Witness("127.0.0.1", self.host))
+        far = self.enterContext(Witness(CLIENT))
+        return near, far, (f"wget -qO- 127.0.0.1:{near.port}/$WHO; "
+                           f"wget -qO- {OUTSIDE}:{far.port}/$WHO; true")
+
+    def test_a_step_reaches_loopback_only_on_request(self):
+        near, far, visit = self.witnesses()
+        self.enter("apart", {
+            "registry.yml": {"version": "0.1", "storage": {"inmemory": {}},
+                             "http": {"addr": "127.0.0.1:5000"}},
+            "Dockerfile": "ARG AT=localhost:5000\nFROM ${AT}/base\nARG WHO\n"
+                          f"RUN {visit}\nCOPY --from=127.0.0.1:5000/base "
+                          "/etc/os-release /copied",
+            "compose.yaml": {"services": {
+                name: {"scale": 0, "build": {"args": {"WHO": name}, **keys}}
+                for name, keys in (("a-host", {"network": "host"}),
+                                   ("b-plain", {}),
+                                   ("c-none", {"network": "none"}))}}})
+        self.type(f"{images.SERVERS}/usr/bin/docker-registry serve "
+                  "registry.yml >../logs/registry 2>&1 &")
+        wait("the registry listens",
+             lambda: self.type("curl -sf 127.0.0.1:5000/v2/ || :"))
+        self.type("skopeo copy --dest-tls-verify=false "
+                  f"docker://{REGISTRY}/base docker://127.0.0.1:5000/base")
+        said = self.type("agora up --wait; agora down")
+        self.assertEqual(near.visitors, {"a-host"})
+        self.assertEqual(far.visitors, {"a-host", "b-plain"})
+        self.assertNotIn("differs", said)
+        self.write({"compose.yaml": {"services": {"typo": {"build": {
+            "dockerfile_inline": "FROM localhost:5000/typo"}}}}})
+        self.assertRegex(self.type("agora up", 1),
+                         "localhost:5000/typo: .*unknown")
+
+    def test_an_image_reaches_loopback_only_on_request(self):
+        near, far, visit = self.witnesses()
+        image = f"{REGISTRY}/base"
+        forms = {"plain": {"image": image},
+                 "host": {"image": image, "network": "host"},
+                 "long": {"container": {"docker": {"image": image}}}}
+        self.enter("own", {"site.json": [
+            {"kind": kind, "id": f"/own/{name}", "cpus": 0.1, **keys,
+             "env": {"WHO": f"{kind}-{name}"}, **more}
+            for name, keys in forms.items() for kind, more in (
+                ("job", {"cmd": visit, "once": True}),
+                ("app", {"cmd": f"{visit}; sleep 900", "minReadySeconds": 0,
+                         "taskKillGracePeriodSeconds": 0}))]})
+        self.type("agora apply site.json --wait")
+        for name, flags in ("plain", ""), ("host", "--network host"):
+            self.type(f"agora run --image {image} {flags} --env WHO=run-{name} "
+                      f"-- sh -c '{visit}'")
+        everybody = {f"{kind}-{name}" for name in forms
+                     for kind in ("app", "job", "run")} - {"run-long"}
+        wait("all have been outside", lambda: far.visitors == everybody)
+        self.assertEqual(near.visitors,
+                         {name for name in everybody if "plain" not in name})
+        self.type("for name in plain host long; do agora app destroy /own/$name"
+                  " --force; agora job destroy /own/$name --force; done")
 
     def test_a_step_with_a_bind_mount_sees_each_edit(self):
         self.enter("bound", {"note": "kept", "Dockerfile": SERVER.replace(

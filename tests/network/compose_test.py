@@ -9,10 +9,12 @@ import shutil
 import unittest
 
 import images
-from fixture import Site
+from fixture import OUTSIDE, Site
+from host import CLIENT
 from images import entry
 from peers import wait
 from tutorial_test import BLOCK, ROOT, first_missing_line
+from witness import Witness
 
 # It stands in for PostgreSQL, and serves its password for psql to compare.
 DATABASE = [
@@ -127,6 +129,42 @@ class ComposeTest(unittest.TestCase):
             self.assertNotIn(" at 127.0.0.1", output)
         self.assertEqual(self.type("curl -sf 127.0.0.1:6062"), "near\n")
         self.type("agora down; agora down -p near")
+
+    def test_an_internal_service_reaches_only_its_project(self):
+        self.enter("inner")
+        near = self.enterContext(Witness("", self.host))
+        far = self.enterContext(Witness(CLIENT))
+        visit = (f"wget -qO- {CLIENT}:{far.port}/$RELEASE; "
+                 f"wget -qO- {self.host.address}:{near.port}/$RELEASE; "
+                 "wget -qO- $(awk '/nameserver/ {print $2}' /etc/resolv.conf)"
+                 f":{near.port}/$RELEASE; true")
+        services = {
+            "db": {"networks": ["back"], "expose": [8080]},
+            "web": {"networks": ["back", "default"], "expose": [8080]},
+            "job": {"networks": ["back"], "x-agora": {"once": True},
+                    "command": ["sh", "-c", visit.replace("$", "$$")]}}
+        self.write({name: {**IDLE, "environment": {"RELEASE": name}, **keys}
+                    for name, keys in services.items()},
+                   networks={"back": {"internal": True}})
+        self.type("agora up --wait")
+        self.type(f"""echo '{{id: /stranger, network: cluster, port: 8080,
+            image: "{IDLE['image']}", env: {{RELEASE: stranger}}, cpus: 0.1,
+            allow: [/], minReadySeconds: 0, healthChecks: [{{protocol: TCP,
+            intervalSeconds: 1}}]}}' | agora app deploy - --wait""")
+
+        def inside(service, script):
+            return self.type(f"agora exec /inner/{service} -- sh -c "
+                             f"{shlex.quote(script)} 2>/dev/null || :").split()
+
+        pages = "for at in db web stranger; do wget -qO- $at:8080; done"
+        self.assertEqual(inside("web", pages), ["db", "web", "stranger"])
+        inside("db", visit)
+        inside("web", visit)
+        self.assertEqual([near.visitors, far.visitors], [{"web"}, {"web"}])
+        self.assertEqual(inside("db", pages), ["db", "web"])
+        self.assertIn(CLIENT, inside("web", f"nslookup -type=a {OUTSIDE}"))
+        self.assertNotIn(CLIENT, inside("db", f"nslookup -type=a {OUTSIDE}"))
+        self.type("agora down; agora app destroy /stranger --force")
 
     def test_refusal_and_dry_run_change_nothing(self):
         self.enter("refused")
