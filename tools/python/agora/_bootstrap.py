@@ -108,13 +108,13 @@ def main() -> None:
 
     peer = greet() or sys.exit("the client did not connect")
     peer.settimeout(CLIENT_WAIT_SECONDS)
-    files, settings = pickle.loads(
+    files, entry, settings = pickle.loads(
         read_exactly(peer, int.from_bytes(read_exactly(peer, 4), "big")))
     folder = make_folder()
     write_files(folder + "/own", files)
     sys.path.insert(0, folder + "/own")
-    from agora._worker_main import main
-    main(server, peer, greet, folder, settings)
+    # Only now can the function be imported that the client has named.
+    pickle.loads(entry)(server, peer, greet, folder, settings)
 
 
 if __name__ == "__main__":

@@ -10,18 +10,17 @@ import time
 import uuid
 from contextlib import closing, suppress
 from http.client import HTTPException
-from typing import TYPE_CHECKING, Callable, TypeVar
+from typing import Callable, Protocol, TypeVar
 
 from ._answers import Json
 from ._bootstrap import SECRET_BYTES, digest
 from ._channel import Channel
+from ._client import Client
 from ._errors import Error, Refused, Unavailable
 from ._forward import Forward
 from ._handshake import Port, connect, find_port
 from ._link import Link
-
-if TYPE_CHECKING:
-    from ._workers import Workers
+from ._requests import Requests
 
 # From the launch on, with the pull of an image.
 START_SECONDS = 1800
@@ -34,6 +33,25 @@ SLOW_ANSWER_SECONDS = 5
 T = TypeVar("T")
 
 
+class Owner(Protocol):
+    """What a worker needs of the `Workers` that have started it."""
+
+    is_closed: bool
+    wait_timeout: float
+    _active: set[Worker]
+    _client: Client
+    _failed_rounds: int
+    _lock: threading.Lock
+    _on_ready: Callable[[Worker], None]
+    _requests: Requests
+
+    def _start_run(self, proof: str, key: str) -> str: ...
+    def _start_message(self, work: bytes) -> bytes: ...
+    def _note_outage(self, error: Error | None) -> None: ...
+    def _note_start(self) -> None: ...
+    def _note_end(self, worker: Worker, is_refused: bool) -> None: ...
+
+
 class Worker:
     """Its thread starts the run, calls the owner, and finds the run's end.
 
@@ -42,7 +60,7 @@ class Worker:
 
     channel: Channel
 
-    def __init__(self, owner: Workers, work: bytes):
+    def __init__(self, owner: Owner, work: bytes):
         self.run = self.host = self.reason = ""
         self.was_ready = self.is_attached = False
         #: Its task has failed, rather than being lost, preempted or stopped.

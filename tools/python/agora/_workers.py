@@ -26,6 +26,7 @@ from ._requests import Requests
 from ._requirements import with_cache
 from ._sources import Sources, own_files
 from ._worker import Worker
+from ._worker_main import main as worker_main
 
 START_ROUNDS_LIMIT = 3
 WARN_AFTER_SECONDS = 10
@@ -120,7 +121,8 @@ class Workers:
             return list(self._active)
 
     def _start_message(self, work: bytes) -> bytes:
-        return pickle.dumps((own_files(), {**self._settings, "work": work}))
+        return pickle.dumps((own_files(), pickle.dumps(worker_main),
+                             {**self._settings, "work": work}))
 
     def _start_run(self, proof: str, key: str) -> str:
         start = functools.partial(self._client.start_run, self.job,
