@@ -121,7 +121,7 @@ class FilesTest(unittest.TestCase):
     def test_requirements_bring_their_includes_and_dasks_versions(self):
         main = self.folder / "main.txt"
         main.write_text("--requirement=a b/c.txt # c\r\n-r https://x/y.txt",
-                        "utf-16")
+                        "utf-8-sig")
         write_tree(self.folder, {"a b/c.txt": "Dask[array]==1\n-cd.txt",
                                  "a b/d.txt": "", "loop.txt": "-r loop.txt"})
         self.assertEqual(
@@ -130,6 +130,9 @@ class FilesTest(unittest.TestCase):
              "1.txt": b"Dask[array]==1\n-c 2.txt", "2.txt": b""})
         with self.assertRaisesRegex(ValueError, "include each other"):
             _requirements.read_requirements(self.folder / "loop.txt", {})
+        main.write_text("dask", "utf-16")
+        with self.assertRaisesRegex(ValueError, "UTF-8.*main.txt"):
+            _requirements.read_requirements(main, {})
 
     def test_a_constraint_chooses_dasks_version_but_does_not_omit_it(self):
         write_tree(self.folder, {"main.txt": "-c pins.txt",

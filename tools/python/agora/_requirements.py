@@ -3,7 +3,6 @@
 """The client's side of `requirements`: reads them for `_environment.py`."""
 from __future__ import annotations
 
-import codecs
 import os
 import re
 from pathlib import Path
@@ -47,10 +46,7 @@ def read_requirements(given: Requirements,
 
     def add_file(path: Path, is_required: bool = True) -> str:
         try:
-            data = path.read_bytes()
-            # PowerShell writes the output of `pip freeze` as UTF-16.
-            text = data.decode("utf-16" if data.startswith(codecs.BOM_UTF16_LE)
-                               else "utf-8-sig")
+            text = path.read_text(encoding="utf-8-sig")
         except FileNotFoundError:
             text = f"the requirements file {path} does not exist"
             if not path.is_absolute():
@@ -60,8 +56,8 @@ def read_requirements(given: Requirements,
                 text += f"; to name a library, pass a list: {[str(given)]}"
             raise ValueError(text) from None
         except (OSError, UnicodeError) as error:
-            raise ValueError("requirements must be a file of text, or a list "
-                             f"of lines; {path}: {error}") from None
+            raise ValueError("requirements must be a file of text in UTF-8, or "
+                             f"a list of lines; {path}: {error}") from None
         return add(text, path.parent, is_required)
 
     if isinstance(given, (str, os.PathLike)):
