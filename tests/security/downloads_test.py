@@ -15,14 +15,16 @@ import pathlib
 import re
 import shutil
 import socket
+import ssl
 import subprocess
 import tarfile
 import tempfile
 import threading
 import unittest
 import zlib
+from unittest import mock
 
-from cluster import eventually, request
+from cluster import Cluster, eventually, request
 from images import MEDIA, SERVERS, entry, write_layout
 from secure import IS_ROOT, marathon
 from two_tenants import TwoTenantsTest
@@ -399,3 +401,51 @@ class DownloadsTest(TwoTenantsTest):
                 capture_output=True,
             )
             self.assertEqual(found.stdout, b"")
+
+
+class Redirects(http.server.BaseHTTPRequestHandler):
+    """Sends /to/URL on to that URL, and notes every other path."""
+
+    def do_GET(self):
+        target = self.path.partition("/to/")[2]
+        self.server.served += [] if target else [self.path]
+        self.send_response(302 if target else 200)
+        self.send_header("Location", target)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class RedirectTest(unittest.TestCase):
+    def serve(self, tls=None):
+        server = self.enterContext(
+            http.server.HTTPServer(("127.0.0.1", 0), Redirects))
+        server.served = self.served
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        return f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
+
+    def test_a_download_by_https_does_not_go_on_without_tls(self):
+        cluster = Cluster()
+        cert, key = cluster.directory / "cert", cluster.directory / "key"
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj",
+             "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-out", cert,
+             "-keyout", key], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(cert, key)
+        self.served = []
+        secure, plain = self.serve(tls), self.serve()
+        self.enterContext(mock.patch.dict(
+            os.environ, SSL_CERT_FILE=str(cert), no_proxy="127.0.0.1"))
+        self.enterContext(cluster).start_services()
+        file = cluster.directory / "job.json"
+        file.write_text(json.dumps({"id": "/j", "cmd": "true", "fetch": [
+            {"uri": f"{secure}/to/{secure}/safe"},
+            {"uri": f"{secure}/to/{plain}/unsafe"}]}))
+        cluster.agora("job", "deploy", file)
+        cluster.agora("job", "run", "/j", "--wait", check=False)
+        self.assertEqual(self.served, ["/safe"])
