@@ -3,6 +3,7 @@
 #include "actors/executor/command_task_machine.hpp"
 
 #include "actors/container/container_config.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/validation/framework_roles.hpp"
@@ -148,9 +149,10 @@ void command_task_machine::container_changed(const container_event& event,
 
 void command_task_machine::container_waits(const container_wait& wait) {
   auto owner = by_container_.find(wait.container);
-  if (owner != by_container_.end()
-      && tasks_.at(owner->second).reported == v1::TASK_STARTING)
-    report(owner->second, v1::TASK_STARTING, wait.text);
+  auto state = wait.text == backup_jobs::has_read_volumes ? v1::TASK_RUNNING
+                                                          : v1::TASK_STARTING;
+  if (owner != by_container_.end() && tasks_.at(owner->second).reported == state)
+    report(owner->second, state, wait.text);
 }
 
 void command_task_machine::started(const task_id& id, task& which,

@@ -30,6 +30,7 @@ inline constexpr const char* paused_form = "paused";
 /// A FIFO for the dump.
 inline constexpr const char* data = "data";
 /// A FIFO for the command's other output. The command starts once it is opened.
+/// A stopped backup opens it when it has read the volumes.
 inline constexpr const char* log = "log";
 /// A link that appears when the command has ended. Its target says how.
 inline constexpr const char* end = "end";

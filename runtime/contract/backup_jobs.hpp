@@ -48,4 +48,8 @@ inline std::string id_of(const std::string& app, const char* job,
   return app + job + (instance == "0" ? "" : "-" + instance);
 }
 
+/// The message of a running backup whose stopped app may start again.
+inline constexpr const char* has_read_volumes
+  = "it has read the volumes, and checks the backup";
+
 } // namespace agora::backup_jobs

@@ -2,10 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/containerizer/backup_tasks.hpp"
 
+#include "actors/agent/containerizer/app_commands.hpp"
 #include "actors/agent/isolation/backup_files.hpp"
 #include "actors/agent/sandbox/worked_volumes.hpp"
 #include "runtime/backup/repository_codec.hpp"
 #include "runtime/backup/runner_protocol.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/json/json_codec.hpp"
 
 #include <thread>
@@ -114,6 +116,30 @@ std::vector<volume_link> locks_of(containerizer_ptr self,
     for (const auto& one : worked_volumes(self->state.options.work_dir, work))
       locks.push_back({one.directory, {}});
   return locks;
+}
+
+void tend_stopped_backup(containerizer_ptr self, const container_id& id) {
+  const auto* task = find_container(self, id);
+  if (task == nullptr || task->end)
+    return;
+  const auto& config = *task->what.config;
+  if (config.volume_work->type() != v1::VolumeWork::BACKUP
+      || config.volume_work->form() != v1::VolumeWork::STOPPED)
+    return;
+  // In a later turn, so that the task is reported as running first.
+  self->delayed_send(
+    self, tending_interval, actor_continuation{[self, id] {
+      const auto* runner = find_container(self, id);
+      if (runner == nullptr || runner->end
+          || !is_runner_ready(runner_files(self->state.options.work_dir, id)))
+        return tend_stopped_backup(self, id);
+      if (auto owner = caf::actor_cast<container_owner_actor>(runner->owner))
+        self->send(owner,
+                   container_events{
+                     {}, {container_wait{id, backup_jobs::has_read_volumes}}});
+      self->state.volumes.release(
+        id, {{runner->what.config->options.hostname, {}}});
+    }});
 }
 
 } // namespace agora

@@ -20,4 +20,8 @@ status configure_runner(containerizer_ptr self, container_start& what);
 std::vector<volume_link> locks_of(containerizer_ptr self,
                                   const container_start& what);
 
+/// Lets the app of a stopped backup start once the runner has read its volumes.
+/// The check and the pruning that follow read the backups of all apps.
+void tend_stopped_backup(containerizer_ptr self, const container_id& id);
+
 } // namespace agora

@@ -122,6 +122,7 @@ void process_runs(containerizer_ptr self, held_container& which,
   if (self->state.options.host && has_volume_work(which.what)) {
     tend_app_command(self, id);
     tend_paused_copy(self, id);
+    tend_stopped_backup(self, id);
   }
 }
 

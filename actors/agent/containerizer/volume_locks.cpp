@@ -43,8 +43,9 @@ bool volume_locks::finish_one(
   return true;
 }
 
-void volume_locks::release(const container_id& user) {
+void volume_locks::release(const container_id& user, volume_list kept) {
   auto goes_on = held_.erase(user) > 0;
+  hold(user, std::move(kept));
   while (goes_on)
     goes_on = finish_one(true, [this](const waiter& one) {
       return is_free(one.volumes);

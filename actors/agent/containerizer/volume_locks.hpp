@@ -30,8 +30,8 @@ public:
   void acquire(const container_id& user, volume_list volumes,
                time_point deadline, continuation go);
 
-  /// Ends a hold.
-  void release(const container_id& user);
+  /// Ends a hold, except that of `kept`.
+  void release(const container_id& user, volume_list kept = {});
 
   /// Ends the user's wait as if it had timed out. Returns false if it has none.
   bool cancel(const container_id& user);

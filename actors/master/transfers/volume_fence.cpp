@@ -4,6 +4,7 @@
 
 #include "actors/master/tasks/executor_shutdown.hpp"
 #include "actors/master/tasks/task_kills.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
@@ -100,9 +101,14 @@ void volume_fence::add_facts(const transfer_record& transfer,
 void volume_fence::review() {
   in_force_.clear();
   context_.stopped_volumes.clear();
-  for (const auto& [key, work] : works_)
-    if (const auto* task = context_.state.find_task(key); !task->terminal())
+  for (auto& [key, work] : works_) {
+    const auto* task = context_.state.find_task(key);
+    // For good, or the task's next status would stop the app again.
+    if (task->status.find(backup_jobs::has_read_volumes) != std::string::npos)
+      work.clear_form();
+    if (!task->terminal())
       review_work(*task, work);
+  }
   for (const auto& [id, transfer] : context_.state.transfers()) {
     const auto& stored = transfer.stored;
     if (is_returning(stored))
