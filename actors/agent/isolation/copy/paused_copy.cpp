@@ -52,6 +52,8 @@ struct paused_copy final : volume_copy {
   status copy_live() override {
     constexpr int passes_limit = 5;
     constexpr uint64_t quick_bytes = uint64_t{16} << 20;
+    if (auto err = check_room_for(mirrors))
+      return with_other_forms(err);
     uint64_t before = UINT64_MAX;
     for (int passes = 0; passes < passes_limit; ++passes) {
       auto began = std::chrono::steady_clock::now();

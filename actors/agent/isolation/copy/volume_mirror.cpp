@@ -6,6 +6,10 @@
 #include "actors/agent/sandbox/file_changes.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
+#include "runtime/isolation/disk_usage.hpp"
+
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 
 #include <array>
 #include <climits>
@@ -78,6 +82,27 @@ status make_special_file(const unique_fd& original, const struct stat& info,
             && ::symlink(target.data(), copy.c_str()) == 0
         : ::mknod(copy.c_str(), info.st_mode, info.st_rdev) == 0;
   return is_made ? status{} : path_failure("make", copy, errno);
+}
+
+/// Within the headroom, the agent would stop tasks and refuse new ones.
+status check_mirror_room(const volume_mirror& mirror, uint64_t bytes) {
+  constexpr uintmax_t margin_bytes = uintmax_t{256} << 20;
+  std::error_code unknown;
+  auto disk = fs::space(mirror.copy, unknown);
+  auto reserve = std::min(disk.capacity / 50, margin_bytes)
+                 + static_cast<uintmax_t>(mirror.headroom
+                                          * static_cast<double>(disk.capacity));
+  return !unknown && disk.available < reserve + bytes
+           ? fail(errc::store_full, "its disk has no room for a copy")
+           : status{};
+}
+
+bool shares_blocks(const fs::path& directory) {
+  auto make_file = [&] {
+    return unique_fd{
+      ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
+  };
+  return ::ioctl(make_file().get(), FICLONE, make_file().get()) == 0;
 }
 
 // NOLINTBEGIN(misc-no-recursion): depth_limit bounds it.
@@ -197,27 +222,34 @@ struct mirror_walk {
                   + copy.lexically_relative(mirror.copy).string() + "'");
   }
 
-  /// Within the headroom, the agent would stop tasks and refuse new ones.
   status count(uint64_t read, uint64_t written) {
-    constexpr uintmax_t margin_bytes = uintmax_t{256} << 20;
     read_bytes += read;
     unchecked_bytes += written;
     if (unchecked_bytes < room_check_bytes || pass.paused_at)
       return pass.check();
     unchecked_bytes = 0;
-    std::error_code unknown;
-    auto disk = fs::space(mirror.copy, unknown);
-    auto reserve = std::min(disk.capacity / 50, margin_bytes)
-                   + static_cast<uintmax_t>(
-                     mirror.headroom * static_cast<double>(disk.capacity));
-    return !unknown && disk.available < reserve
-             ? fail(errc::store_full, "its disk has no room for a copy")
-             : pass.check();
+    auto err = check_mirror_room(mirror, 0);
+    return err ? err : pass.check();
   }
 };
 // NOLINTEND(misc-no-recursion)
 
 } // namespace
+
+status check_room_for(const std::vector<volume_mirror>& mirrors) {
+  std::map<dev_t, uint64_t> needed;
+  for (const auto& mirror : mirrors) {
+    struct stat info {};
+    if (::stat(mirror.copy.c_str(), &info) != 0 || shares_blocks(mirror.copy))
+      continue;
+    auto bytes = needed[info.st_dev] += disk_usage(mirror.volume / "");
+    if (auto err = bytes < mirror_walk::room_check_bytes
+                     ? status{}
+                     : check_mirror_room(mirror, bytes))
+      return err;
+  }
+  return {};
+}
 
 result<uint64_t> volume_mirror::update(const pass& wanted) {
   auto top = open_directory(volume);

@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <unordered_set>
+#include <vector>
 
 namespace agora {
 
@@ -36,5 +37,11 @@ struct volume_mirror {
   /// Of the files that the copy has in full.
   std::unordered_set<size_t> stamps = {};
 };
+
+/// Fails before anything is copied if the copies would not fit above the
+/// headroom. Until then, other tasks would lack the room that they take.
+/// Blocks.
+/// @returns errc::store_full.
+status check_room_for(const std::vector<volume_mirror>& mirrors);
 
 } // namespace agora
