@@ -23,6 +23,7 @@ namespace {
 /// Runs a shell command with a socket as descriptor 3, while `relay` has the
 /// other end.
 status run_rsync(const char* command, host_program what,
+                 const raw_stream& stream,
                  const std::function<status(int)>& relay) {
   std::array<int, 4> made{-1, -1, -1, -1};
   auto is_made
@@ -43,8 +44,11 @@ status run_rsync(const char* command, host_program what,
     theirs.reset();
   };
   std::atomic<bool> is_given_up = false;
+  // An rsync that hangs before or after the relay must end with its move too.
   what.check = [&] {
-    return is_given_up ? fail(errc::shutting_down, "given up") : status{};
+    if (is_given_up)
+      return fail(errc::shutting_down, "given up");
+    return stream.watch ? stream.watch(0) : status{};
   };
   auto ended = std::async(std::launch::async, [&] {
     auto output = run_host_program(what);
@@ -71,7 +75,7 @@ status serve_files(raw_stream& stream, const std::filesystem::path& directory) {
   // rsync 3.5 reads its settings from a pipe, but not from a nameless file.
   return run_rsync(
     "cat | rsync --server --daemon --config=/dev/fd/5 . 5<&0 <&3 >&3", what,
-    [&](int socket) {
+    stream, [&](int socket) {
       return stream.relay(socket, socket);
     });
 }
@@ -91,7 +95,7 @@ status pull_files(raw_stream& stream, const std::filesystem::path& staged) {
     "exec rsync --archive --hard-links --acls --xattrs --sparse --numeric-ids "
     "$how --delete-before --ignore-errors --modify-window=-1 "
     "--rsh=\"$RELAY\" localhost::volume/ \"$VOLUME/\"",
-    what, [&](int socket) {
+    what, stream, [&](int socket) {
       auto in = shim::descriptor_message::receive(socket);
       auto out = shim::descriptor_message::receive(socket);
       return out ? stream.relay(in.get(), out.get()) : status{};
