@@ -5,6 +5,7 @@
 #include "runtime/isolation/image_config.hpp"
 #include "runtime/isolation/image_layers.hpp"
 
+#include <sys/file.h>
 #include <sys/sendfile.h>
 
 #include <algorithm>
@@ -23,6 +24,9 @@ namespace fs = std::filesystem;
 
 /// A directory in the volume, for as long as the copy is incomplete.
 constexpr auto seed_marker = ".agora-copying";
+/// A file in the volume. Only the holder of its lock may copy, because agents
+/// on other machines may have the same volume.
+constexpr auto seed_lock = ".agora-lock";
 /// Hard links and holes could make a small image fill the disk.
 constexpr off_t seed_bytes_limit = off_t{4} << 30;
 constexpr int seed_depth_limit = 100;
@@ -110,33 +114,73 @@ private:
   off_t room_ = seed_bytes_limit;
 };
 
+bool has_seed_marker(int volume) {
+  struct stat info {};
+  return ::fstatat(volume, seed_marker, &info, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+bool needs_seed(int volume, const fs::path& path) {
+  std::error_code code;
+  fs::directory_iterator at{path, code};
+  if (at != fs::directory_iterator{} && at->path().filename() == seed_lock)
+    at.increment(code);
+  return has_seed_marker(volume) || (!code && at == fs::directory_iterator{});
+}
+
+/// Does not wait, because a container could hold the lock for ever. Empty with
+/// errno; EWOULDBLOCK if another has it.
+unique_fd lock_seed(int volume) {
+  open_seed_entry(volume, seed_lock, O_WRONLY | O_CREAT | O_EXCL);
+  // A container may have put a device there, which must not be opened.
+  const auto entry = open_seed_entry(volume, seed_lock, O_PATH);
+  struct stat info {};
+  if (!entry || ::fstat(entry.get(), &info) != 0)
+    return {};
+  auto path = "/proc/self/fd/" + std::to_string(entry.get());
+  errno = EWOULDBLOCK;
+  unique_fd lock{
+    S_ISREG(info.st_mode) ? ::open(path.c_str(), O_RDWR | O_CLOEXEC) : -1};
+  // A file system without locks gets its files all the same.
+  if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0
+      && errno == EWOULDBLOCK)
+    return {};
+  return lock;
+}
+
+bool copy_seed(const merged_file& from, const struct stat& info, int to) {
+  return (has_seed_marker(to) || ::mkdirat(to, seed_marker, 0700) == 0)
+         && ::fsync(to) == 0 && seed_copier{}.copy_entries(from, to, 0)
+         && take_attributes(to, info) && ::syncfs(to) == 0
+         && ::unlinkat(to, seed_marker, AT_REMOVEDIR) == 0;
+}
+
 bool fill_volume(const merged_file& from, const fs::path& volume, bool copies) {
   const auto target = open_seed_entry(AT_FDCWD, volume.c_str(), O_DIRECTORY);
   if (!target)
     return false;
   const auto to = target.get();
-  std::error_code code;
   struct stat info {};
-  auto is_marked = ::fstatat(to, seed_marker, &info, AT_SYMLINK_NOFOLLOW) == 0;
-  if (!is_marked && !fs::is_empty(volume, code))
+  if (!needs_seed(to, volume))
     return true;
   // Another image may have chosen a mode; 750 is that of a new volume.
   if (!S_ISDIR(from.mode) || ::stat(from.parts[0].c_str(), &info) != 0)
     return ::fstat(to, &info) == 0
            && ((info.st_mode & ALLPERMS) != 0750 || ::fchmod(to, 0755) == 0);
   if (auto names = seed_names(from); !copies || (names && names->empty()))
-    return is_marked || take_attributes(to, info);
-  return (is_marked || ::mkdirat(to, seed_marker, 0700) == 0)
-         && ::fsync(to) == 0 && seed_copier{}.copy_entries(from, to, 0)
-         && take_attributes(to, info) && ::syncfs(to) == 0
-         && ::unlinkat(to, seed_marker, AT_REMOVEDIR) == 0 && ::fsync(to) == 0;
+    return has_seed_marker(to) || take_attributes(to, info);
+  const auto lock = lock_seed(to);
+  // The lock's last holder may have finished since the first look. The file
+  // goes only once the volume is full, so that nobody copies under a new one.
+  if (!lock || (needs_seed(to, volume) && !copy_seed(from, info, to)))
+    return false;
+  ::unlinkat(to, seed_lock, 0);
+  return ::fsync(to) == 0;
 }
 
 } // namespace
 
 status seed_volume(const fs::path& image, const std::string& directory,
                    const fs::path& volume, bool copies) {
-  // A container could hold a file lock on its volume for ever.
   static std::array<std::mutex, 256> locks;
   const std::lock_guard turn{locks.at(fs::hash_value(volume) % locks.size())};
   const auto source = open_in_image(image, directory.c_str());
@@ -147,8 +191,9 @@ status seed_volume(const fs::path& image, const std::string& directory,
     from = {{"/proc/self/fd/" + std::to_string(source.get())}, info.st_mode};
   if (fill_volume(from, volume, copies))
     return {};
-  auto why = errno == EFBIG ? "it has more than 4 GiB or 100 levels"
-                            : std::generic_category().message(errno);
+  auto why = errno == EFBIG         ? "it has more than 4 GiB or 100 levels"
+             : errno == EWOULDBLOCK ? "another agent is doing that"
+                                    : std::generic_category().message(errno);
   return fail(errc::io_failed, "cannot copy the image's " + directory
                                  + " into its volume: " + why);
 }
