@@ -6,6 +6,7 @@
 #include "runtime/base/human_amounts.hpp"
 #include "runtime/base/replace_file.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/security/sha256_stream.hpp"
 
 #include <sys/stat.h>
 
@@ -170,6 +171,23 @@ uint64_t image_store::bytes() const {
   for (const auto& space : names_in(root_))
     sum += bytes_in(root_ / space / "blobs");
   return sum;
+}
+
+bool image_store::drop_if_damaged(const image_id& blob) {
+  const unique_fd file{::open(file_of(blob).c_str(), O_RDONLY | O_CLOEXEC)};
+  sha256_stream hash;
+  std::string part(size_t{1} << 20, '\0');
+  ssize_t size = 0;
+  while (file && (size = ::read(file.get(), part.data(), part.size())) > 0)
+    hash.add({part.data(), static_cast<size_t>(size)});
+  if (!file || (size < 0 ? errno != EIO : hash.finish() == blob.name))
+    return false;
+  const std::lock_guard guard{mutex_};
+  ::unlink(file_of(blob).c_str());
+  for (const auto& image : list())
+    if (image.id.space == blob.space && lacks_blob(image.id))
+      ::unlink(mark_of(image.id).c_str());
+  return true;
 }
 
 void image_store::note_completeness(bool is_complete) const {

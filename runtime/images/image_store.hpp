@@ -70,6 +70,11 @@ public:
     return root_ / blob.space / "blobs" / blob.name;
   }
 
+  /// Reads a blob. If it is damaged, removes it and the images that need it, so
+  /// that they can be added again.
+  /// @returns whether it was damaged.
+  bool drop_if_damaged(const image_id& blob);
+
   /// Sets or removes incomplete_store_mark.
   void note_completeness(bool is_complete) const;
 

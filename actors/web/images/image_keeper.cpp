@@ -184,6 +184,20 @@ image_keeper::progress image_keeper::copy(const images::image_id& image,
                         });
 }
 
+void image_keeper::note_served(const images::image_id& blob) {
+  const std::lock_guard guard{mutex_};
+  served_.emplace(blob.space, blob.name);
+}
+
+void image_keeper::check_served() {
+  std::unique_lock guard{mutex_};
+  auto served = std::exchange(served_, {});
+  guard.unlock();
+  for (const auto& [space, name] : served)
+    if (!stop_.stop_requested() && store_.drop_if_damaged({space, name}))
+      logfmt::warn("damaged image blob removed digest=sha256:{}", name);
+}
+
 void image_keeper::repair() {
   std::set<std::string> seen;
   for (const auto& one : store_.list())
@@ -234,6 +248,7 @@ void image_keeper::run(const std::stop_token& stop) {
           logfmt::info("unused images removed count={}", count);
       }
     }
+    check_served();
     repair();
   }
 }

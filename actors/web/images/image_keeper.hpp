@@ -48,6 +48,10 @@ public:
   /// The other masters' part of that.
   progress copy(const images::image_id& image, const std::string& key);
 
+  /// Has the blob checked before the next repair. Its reader notices damage,
+  /// but only turns to another master.
+  void note_served(const images::image_id& blob);
+
   /// The body of its thread, which repairs and collects.
   void run(const std::stop_token& stop);
 
@@ -71,6 +75,7 @@ private:
                      std::atomic<bool>& is_copied) const;
   result<size_t> spread(const images::image_id& image,
                         const std::string& key) const;
+  void check_served();
   void repair();
 
   master_handles node_;
@@ -80,6 +85,8 @@ private:
   /// Of the last repair: the images that only other masters have.
   std::atomic<size_t> missing_ = 0;
   std::mutex mutex_;
+  /// The spaces and names of the blobs to check. Each has a file.
+  std::set<std::pair<std::string, std::string>> served_;
   /// By space, with the work's id. It comes last, since its threads use the
   /// rest.
   std::multimap<std::string, std::pair<std::string, transfer>> transfers_;

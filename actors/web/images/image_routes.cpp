@@ -99,6 +99,7 @@ answer send_stored_blob(image_keeper& keeper, const exchange& asked) {
     return fail(errc::not_found,
                 "manifest unknown: the cluster keeps no such image for the "
                 "task's tenant; `agora up` builds one");
+  keeper.note_served({path[0], path[1]});
   return mesos::send_file(asked, file.get());
 }
 
