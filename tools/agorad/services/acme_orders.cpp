@@ -11,6 +11,7 @@
 #include "tools/agorad/discovery/supervised_proxy.hpp"
 #include "tools/agorad/services/acme_steps.hpp"
 
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -26,6 +27,27 @@ constexpr std::chrono::milliseconds acme_tick{200};
 constexpr std::chrono::minutes http_order_timeout{2};
 /// A hook waits until its record is published.
 constexpr std::chrono::minutes dns_order_timeout{10};
+
+constexpr std::string_view order_directory_prefix = "agora-acme-";
+
+/// A killed scheduler leaves the account key in its order's directory. One that
+/// is younger than an order's deadline may be that of another scheduler.
+void remove_abandoned_orders() {
+  namespace fs = std::filesystem;
+  auto too_old = std::chrono::system_clock::now() - dns_order_timeout
+                 - std::chrono::minutes{1};
+  std::error_code code;
+  for (fs::directory_iterator at{fs::temp_directory_path(code), code};
+       !code && at != fs::directory_iterator{}; at.increment(code)) {
+    std::error_code ignored;
+    if (struct stat info{};
+        at->path().filename().native().starts_with(order_directory_prefix)
+        && ::lstat(at->path().c_str(), &info) == 0 && S_ISDIR(info.st_mode)
+        && info.st_uid == ::geteuid() && (info.st_mode & ALLPERMS) == S_IRWXU
+        && std::chrono::system_clock::from_time_t(info.st_mtime) < too_old)
+      fs::remove_all(at->path(), ignored);
+  }
+}
 
 /// The runs of lego for one order, in a private temporary directory.
 class lego_run {
@@ -89,7 +111,8 @@ private:
       return program.error();
     std::error_code error;
     std::string path
-      = std::filesystem::temp_directory_path(error) / "agora-acme-XXXXXX";
+      = std::filesystem::temp_directory_path(error) / order_directory_prefix;
+    path += "XXXXXX";
     if (error || ::mkdtemp(path.data()) == nullptr)
       return fail(errc::io_failed, "cannot create a temporary directory");
     directory_ = path;
@@ -186,7 +209,12 @@ void run_acme_orders(const std::stop_token& stop,
   slot->set(masters);
   https::leader_poll leader{slot};
   std::list<lego_run> runs;
+  auto sweep_at = std::chrono::steady_clock::now();
   do {
+    if (auto now = std::chrono::steady_clock::now(); now >= sweep_at) {
+      sweep_at = now + http_order_timeout;
+      remove_abandoned_orders();
+    }
     for (auto& run : runs)
       if (run.reap())
         leader.hurry();
