@@ -10,8 +10,23 @@
 #include <climits>
 #include <cstdlib>
 #include <map>
+#include <set>
 
 namespace agora {
+
+namespace {
+
+/// By their names. Of several with one name, it has the last.
+std::map<std::string, std::string> tags_in(const json_value& snapshot) {
+  std::map<std::string, std::string> tags;
+  for (const auto& tag : snapshot["tags"].items()) {
+    auto equals = tag.text().find('=');
+    tags[tag.text().substr(0, equals)] = tag.text().substr(equals + 1);
+  }
+  return tags;
+}
+
+} // namespace
 
 tagged_backup backup_of(const v1::VolumeWork& work) {
   tagged_backup made{{}, work.tenant(), work.app(), work.keep()};
@@ -56,12 +71,10 @@ result<tagged_backups> read_snapshots(std::string_view json,
   std::map<std::string, std::string> seals;
   for (const auto& snapshot : list->items()) {
     volume::Backup one;
-    std::map<std::string, std::string> tags;
+    auto tags = tags_in(snapshot);
     for (const auto& tag : snapshot["tags"].items()) {
-      auto equals = tag.text().find('=');
-      tags[tag.text().substr(0, equals)] = tag.text().substr(equals + 1);
       if (tag.text().starts_with("volume="))
-        one.add_volumes(tags["volume"]);
+        one.add_volumes(tag.text().substr(tag.text().find('=') + 1));
       if (auto parts = split_words(tag.text(), "=:");
           parts.size() == 3 && parts[0] == "data")
         (*one.mutable_data_ids())[parts[1]] = parts[2];
@@ -111,6 +124,28 @@ result<tagged_backups> read_snapshots(std::string_view json,
         one.is_proven |= one.summary.has_passed();
       }
   return all;
+}
+
+std::vector<std::string>
+find_stray_seals(std::string_view json,
+                 std::chrono::system_clock::time_point before) {
+  auto list = parse_json(json, {.values = json.size()});
+  if (!list)
+    return {};
+  std::set<std::string> runs;
+  std::multimap<std::string, std::string> seals;
+  for (const auto& snapshot : list->items()) {
+    auto tags = tags_in(snapshot);
+    runs.insert(tags["run"]);
+    if (auto time = parse_utc(snapshot["time"].text());
+        tags["agora"] == "seal" && time && *time < before.time_since_epoch())
+      seals.emplace(tags["of"], snapshot["id"].text());
+  }
+  std::vector<std::string> ids;
+  for (const auto& [run, id] : seals)
+    if (!runs.contains(run))
+      ids.push_back(id);
+  return ids;
 }
 
 std::string trial_tags(const std::string& backup, bool has_passed) {

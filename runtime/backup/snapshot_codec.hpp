@@ -7,6 +7,7 @@
 #include "agora/v1/tasks.pb.h"
 #include "agora/volume/backups.pb.h"
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,12 @@ std::string tags_of(const tagged_backup& backup);
 /// @param unsealed Gets those that are no backups, or not yet.
 result<tagged_backups> read_snapshots(std::string_view json,
                                       tagged_backups& unsealed);
+
+/// The ids of the seals in that output that are older than `before`, and whose
+/// backups it lacks.
+std::vector<std::string>
+find_stray_seals(std::string_view json,
+                 std::chrono::system_clock::time_point before);
 
 /// Equal for the backups that one `keep` counts.
 std::string lineage_key(const tagged_backup& backup);

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/backup/restore_choice.hpp"
 #include "runtime/backup/runner_protocol.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora-fetch/dump_stream.hpp"
@@ -17,6 +18,18 @@ namespace {
 
 namespace fs = std::filesystem;
 using v1::VolumeWork;
+
+/// As a rename, which a mount point does not allow.
+void move_into_mount(const fs::path& from, const fs::path& mount) {
+  for (const auto& entry :
+       std::vector<fs::path>{fs::directory_iterator{from}, {}})
+    fs::rename(entry, mount / entry.filename());
+  // Without root, it has that owner already.
+  if (struct stat info{}; ::stat(from.c_str(), &info) == 0)
+    std::ignore = ::chown(mount.c_str(), info.st_uid, info.st_gid);
+  fs::permissions(mount, fs::status(from).permissions());
+  fs::remove(from);
+}
 
 struct backup_reader : volume_job {
   const volume::Backup& backup;
@@ -107,39 +120,67 @@ struct backup_reader : volume_job {
       call);
   }
 
+  /// By the names of the volumes, their directories in the backup. A restore's
+  /// volumes are named so already, but a trial's have today's names.
+  result<std::map<std::string, std::string>> find_sources() const {
+    std::map<std::string, std::string> same;
+    std::vector<restore_target> present;
+    for (const auto& volume : work.volumes()) {
+      const auto& name = volume.name();
+      std::error_code none;
+      same[name] = name;
+      present.push_back(
+        {name, name,
+         fs::read_symlink(files / runner::identities / name, none)});
+    }
+    return work.type() == VolumeWork::VERIFY
+             ? match_volumes(backup, std::move(present))
+             : same;
+  }
+
   status restore() {
+    auto sources = find_sources();
+    if (!sources)
+      return fail(errc::not_found, text_of(sources.error()));
     auto has_sparse = !program.run({{"restore", "--sparse", "--help"}});
     // Holes count in a backup's size, and so do volumes that are left out.
     auto is_size_known
-      = !has_sparse && work.volumes_size() == backup.volumes_size();
+      = !has_sparse && std::ssize(*sources) == backup.volumes_size();
     if (auto err = check_room(is_size_known ? backup.bytes() : 0))
       return err;
-    for (const auto& one : work.volumes()) {
-      const auto& name = one.name();
-      if (std::ranges::count(backup.volumes(), name) == 0)
-        return fail(
-          errc::not_found,
-          "the backup has no volume " + name + ", only "
-            + join_words({backup.volumes().begin(), backup.volumes().end()},
-                         ", "));
-      // Restic would replace a link by a directory.
-      auto place = fs::canonical(name);
-      auto target
-        = fs::is_symlink(name) ? place.parent_path() / ".restic" : ".";
-      restic_call call{
-        {"restore", backup.id(), "--include=/" + name, "--target", target}};
-      call.check = [this] {
-        return check_room();
-      };
-      if (has_sparse)
-        call.arguments.emplace_back("--sparse");
-      if (auto err = read(call))
+    for (const auto& [name, source] : *sources)
+      if (auto err = restore_volume(name, source, has_sparse))
         return err;
-      if (fs::is_symlink(name)) {
-        fs::rename(target / name, place);
-        fs::remove(target);
-      }
-    }
+    return {};
+  }
+
+  status restore_volume(const std::string& name, const std::string& source,
+                        bool has_sparse) {
+    if (std::ranges::count(backup.volumes(), source) == 0)
+      return fail(
+        errc::not_found,
+        "the backup has no volume " + source + ", only "
+          + join_words({backup.volumes().begin(), backup.volumes().end()},
+                       ", "));
+    // Restic would replace a link by a directory, and cannot rename one.
+    auto place = fs::canonical(name);
+    auto target = fs::is_symlink(name) ? place.parent_path() / ".restic"
+                  : source != name     ? place / ".agora-restoring"
+                                       : ".";
+    restic_call call{
+      {"restore", backup.id(), "--include=/" + source, "--target", target}};
+    call.check = [this] {
+      return check_room();
+    };
+    if (has_sparse)
+      call.arguments.emplace_back("--sparse");
+    if (auto err = read(call); err || target == ".")
+      return err;
+    if (fs::is_symlink(name))
+      fs::rename(target / source, place);
+    else
+      move_into_mount(target / source, place);
+    fs::remove(target);
     return {};
   }
 };

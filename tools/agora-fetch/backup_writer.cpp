@@ -55,14 +55,17 @@ status survey_volume(const fs::path& top, bool is_snapshot, uint64_t& bytes) {
 struct backup_writer : volume_job {
   /// Whether restic itself has failed to store the data.
   bool is_refused = false;
-  /// The ids of the snapshots that killed runs have left.
+  /// The ids of the snapshots that killed runs have left, and of stray seals.
   std::vector<std::string> leftovers = {};
+  /// While it is open, the agent lets the app of a stopped backup run.
+  std::optional<dump_stream> app_release = {};
 
   status run(tagged_backup own, tagged_backups all) {
     auto parent = join_lineage(own, all);
     std::random_device entropy;
     own.run
       = std::to_string(std::uniform_int_distribution<uint64_t>{}(entropy));
+    leftovers = program.stray_seals;
     find_leftovers(own, all);
     if (auto err = work.form() == VolumeWork::COMMAND
                      ? program.measure_dumps(all)
@@ -157,16 +160,16 @@ struct backup_writer : volume_job {
   /// Restic saves a snapshot even if it could not read everything.
   status judge(tagged_backup& own, const status& err) {
     std::cerr << program.output;
-    auto words = split_words(program.output, " \n");
-    auto is_saved = words.size() >= 2 && words.back() == "saved";
-    own.summary.set_id(is_saved ? words[words.size() - 2] : "unknown");
-    if (!is_saved) {
+    if (work.form() == VolumeWork::STOPPED)
+      app_release.emplace(files);
+    const auto id = program.saved_snapshot();
+    own.summary.set_id(id);
+    if (id.empty()) {
       is_refused = has_failed_to_save();
       static_cast<void>(
         program.run({.arguments = {"unlock"}, .timeout = short_lock_wait}));
       return err ? err : fail(errc::io_failed, "restic has saved no snapshot");
     }
-    const auto& id = own.summary.id();
     auto flaw
       = err && !has_only_missed_deleted_files(own) ? err : check_stored(id);
     if (!flaw)
@@ -219,8 +222,8 @@ struct backup_writer : volume_job {
   }
 
   std::chrono::seconds lock_wait() const {
-    return work.form() == VolumeWork::STOPPED ? short_lock_wait
-                                              : long_lock_wait;
+    return work.form() == VolumeWork::STOPPED && !app_release ? short_lock_wait
+                                                              : long_lock_wait;
   }
 
   /// The runs of a lineage take turns, so none of them is still at work. An

@@ -109,13 +109,12 @@ struct cluster_runner {
         "--host=" + host, "--tag=" + cluster_tags(lineage, index)},
        lock_wait,
        file});
-    auto said = split_words(program.output, " \n");
-    if (said.size() < 2 || said.back() != "saved") {
+    const auto id = program.saved_snapshot();
+    if (id.empty()) {
       // A lower `keep` must be able to make room in a full repository.
       static_cast<void>(remove_expired(lineage, keep, age));
       return err ? err : fail(errc::io_failed, "restic has saved no snapshot");
     }
-    const auto& id = said[said.size() - 2];
     if (auto bad = err ? err : read_back(id)) {
       static_cast<void>(program.run({{"forget", id}, lock_wait}));
       return bad;
@@ -139,6 +138,10 @@ struct cluster_runner {
                       "--tag=" + cluster_tags(lineage, index, image_snapshots),
                       directory.filename()},
                      lock_wait});
+    // Restic saves a snapshot even if it could not read everything, and a
+    // restore would prefer it to the complete one that follows.
+    if (auto id = program.saved_snapshot(); err && !id.empty())
+      static_cast<void>(program.run({{"forget", id}, lock_wait}));
     return err ? err : remove_expired(lineage, keep, age, image_snapshots);
   }
 

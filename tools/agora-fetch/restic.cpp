@@ -31,7 +31,9 @@ constexpr std::chrono::minutes longest_freeze{20};
 /// For another machine to finish the creation of the repository. To a run that
 /// comes late, that looks like a wrong password, which must be reported soon.
 constexpr std::chrono::seconds creation_wait{300};
-constexpr std::chrono::seconds password_wait{30};
+/// An `init` that takes longer is killed.
+constexpr std::chrono::seconds init_timeout{45};
+constexpr std::chrono::seconds password_wait = 2 * init_timeout;
 constexpr auto lost_config
   = "the repository is damaged: it is not empty, but has lost its config file";
 
@@ -205,7 +207,20 @@ result<tagged_backups> restic::list() {
                       .timeout = listing_timeout}))
     return err;
   auto text = read_text_file(file, listing_bytes);
-  return text ? read_snapshots(*text, unsealed) : text.error();
+  if (!text)
+    return text.error();
+  // Restic only warns of a snapshot that it cannot load, and may miss one that
+  // is saved while it lists.
+  if (log.empty())
+    stray_seals = find_stray_seals(*text, std::chrono::system_clock::now()
+                                            - std::chrono::days{1});
+  return read_snapshots(*text, unsealed);
+}
+
+std::string restic::saved_snapshot() const {
+  auto words = split_words(output, " \n");
+  return words.size() >= 2 && words.back() == "saved" ? words[words.size() - 2]
+                                                      : "";
 }
 
 status restic::measure_dumps(tagged_backups& all) {
@@ -259,13 +274,17 @@ status restic::create_remote(const std::string& creator) {
   restic own{settings, scratch_};
   if (is_missing()) {
     pause_randomly();
-    auto began = steady_clock::now();
-    if (auto err = own.run({{"init"}}))
+    if (auto err = own.run({.arguments = {"init"}, .timeout = init_timeout}))
       return own.said("already") || own.said("Rename") ? status{} : err;
-    // A rival that has seen no config file yet needs about as long.
-    std::this_thread::sleep_for(2 * (steady_clock::now() - began));
   }
-  if (own.run({{"list", "index", "--no-lock", "--quiet"}}))
+  const restic_call list_index{{"list", "index", "--no-lock", "--quiet"}};
+  if (own.run(list_index))
+    return {};
+  // A rival that has seen no config file may still replace this one, which
+  // would make all backups until then unreadable. After this, each has been
+  // killed.
+  std::this_thread::sleep_for(init_timeout + std::chrono::seconds{1});
+  if (own.run(list_index))
     return {};
   if (!own.output.empty())
     return fail(errc::io_failed, lost_config);

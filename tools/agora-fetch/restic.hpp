@@ -48,11 +48,17 @@ public:
     return said("is already locked");
   }
 
+  /// The id of the snapshot that the last call has saved, even if it has then
+  /// failed; empty if there is none.
+  std::string saved_snapshot() const;
+
   /// The standard output and error of the last call.
   std::string output;
   std::string log;
   /// The snapshots that `open` has left out; see tags_of.
   tagged_backups unsealed;
+  /// The ids of the seals whose backups another program has removed.
+  std::vector<std::string> stray_seals;
 
 private:
   status run_once(const restic_call& call);
