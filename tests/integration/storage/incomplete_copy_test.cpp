@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Properties of a store with a random history whose files were copied badly.
+#include "storage/journal/errno_failure.hpp"
 #include "storage/store/recovery/wal_verifier.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tests/support/scratch_directory.hpp"
@@ -30,7 +31,7 @@ protected:
     contents files;
     for (const auto& file : fs::recursive_directory_iterator{path_})
       if (file.is_regular_file())
-        files[file.path()] = *read_database_file(file.path());
+        files[file.path()] = *read_stored_file(file.path());
     return files;
   }
 
@@ -64,7 +65,7 @@ protected:
     settings.write_buffer_bytes = size_t{64} << 10U;
     auto opened = open_rocksdb_store(path_, settings);
     ASSERT_TRUE(opened) << describe(opened.error());
-    marker_while_open_ = *read_database_file(marker_);
+    marker_while_open_ = *read_stored_file(marker_);
     for (size_t i = 0; i < writes; ++i)
       ASSERT_FALSE((*opened)->write_now(random_write()));
   }
@@ -143,7 +144,7 @@ TEST_P(IncompleteCopyTest, OpensWithEveryEarlierSeal) {
   std::set<std::string> markers;
   for (const size_t writes : {2, 0, 30, 1, 1}) {
     run(writes);
-    markers.insert({marker_while_open_, *read_database_file(marker_)});
+    markers.insert({marker_while_open_, *read_stored_file(marker_)});
   }
   auto files = read_files();
   files[marker_ + ".draft"] = "format 3\nki";
