@@ -11,6 +11,7 @@
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/project_access.hpp"
 #include "runtime/security/security_counters.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 #include <algorithm>
 #include <array>
@@ -118,7 +119,7 @@ http_response metrics_answer(const discovery_machine& machine,
   return {200,
           {{"Content-Type", "text/plain; version=0.0.4"}},
           to_prometheus_text(all) + to_prometheus_text(security_metrics())
-            + latency_metrics_text()};
+            + latency_metrics_text() + runtime_metrics_text()};
 }
 
 bool is_of_project(const catalog::Service& service,

@@ -7,5 +7,6 @@ agora_library(actors/doctor
           firewall_checks.cpp volume_facts.cpp task_checks.cpp
   DEPENDS agora::doctor_proto agora::runtime_base agora::runtime_security
           agora::https_proto agora::notify_proto agora::runtime_network
-          agora::runtime_contract agora::runtime_resources)
+          agora::runtime_contract agora::runtime_resources
+          agora::runtime_workers_report)
 target_compile_options(agora_actors_doctor PRIVATE ${AGORA_COLD_CODE})

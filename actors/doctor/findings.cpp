@@ -32,6 +32,21 @@ void add_unchecked(Diagnosis& to, const std::string& subject,
               "Run `agora doctor` again once it answers.");
 }
 
+bool add_stuck_actors(
+  Diagnosis& to, const std::string& subject,
+  const google::protobuf::RepeatedPtrField<ActorLoad>& actors) {
+  auto before = to.findings_size();
+  for (const auto& actor : actors)
+    if (actor.has_stuck_ns())
+      add_finding(
+        to, Finding::CRITICAL, "actor", subject,
+        "its actor \"" + actor.name() + "\" has been stuck for "
+          + rough_duration(std::chrono::nanoseconds{actor.stuck_ns()}),
+        "Check its disks, and that its log can be written. Keep the "
+        "output of `agora runtime`, and restart it.");
+  return to.findings_size() > before;
+}
+
 void rank_findings(Diagnosis& diagnosis, size_t limit) {
   std::map<std::tuple<int, ptrdiff_t, std::string>, std::vector<Finding>>
     groups;

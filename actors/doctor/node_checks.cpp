@@ -128,6 +128,7 @@ struct node_examiner {
     if (!report.has_clock_ns())
       return add_unchecked(
         out, subject, "it has not reported its disks, clock and certificates");
+    add_stuck_actors(out, subject, report.stuck_actors());
     for (const auto& disk : report.disks())
       if (std::ranges::count(report.unusable_disks(), disk.directory()) == 0)
         examine(disk);

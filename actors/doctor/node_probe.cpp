@@ -7,6 +7,7 @@
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/program_build.hpp"
 #include "runtime/security/security_counters.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 #include <sys/statvfs.h>
 
@@ -147,6 +148,10 @@ NodeReport node_probe::report() const {
   made.set_certificate_since_ns(nanoseconds_of(totals.node_since));
   made.set_certificate_until_ns(nanoseconds_of(totals.node_expiry));
   made.set_http_certificate_until_ns(nanoseconds_of(totals.http_expiry));
+  const auto runtime = runtime_report();
+  for (const auto& actor : runtime.actors())
+    if (actor.has_stuck_ns())
+      *made.add_stuck_actors() = actor;
   if (complete_)
     complete_(made);
   return made;

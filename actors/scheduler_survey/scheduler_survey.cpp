@@ -8,9 +8,11 @@
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/http/http_message.hpp"
+#include "runtime/http/runtime_route.hpp"
 #include "runtime/json/json_codec.hpp"
 
 #include <atomic>
+#include <set>
 #include <thread>
 
 namespace agora::doctor {
@@ -98,6 +100,28 @@ void examine_planned_backups(const scheduler_survey& from,
   }
 }
 
+/// @param reachable Have answered, and named their stuck actors themselves.
+void examine_stuck_schedulers(const scheduler_survey& from,
+                              const session::FrameworkList& all,
+                              const session::FrameworkList& reachable,
+                              const scheduler_survey::taker& take) {
+  std::set<std::string> answered;
+  for (const auto& framework : reachable.frameworks())
+    answered.insert(framework.info().id().value());
+  session::FrameworkList others;
+  for (const auto& framework : all.frameworks())
+    if (!answered.contains(framework.info().id().value()))
+      *others.add_frameworks() = framework;
+  for (const auto& [framework, body] :
+       from.ask(others, runtime_path, serves_runtime)) {
+    NodeRuntime report;
+    Diagnosis found;
+    if (body && !from_json(to_json(*body), report)
+        && add_stuck_actors(found, subject_of(*framework), report.actors()))
+      take(*framework, found);
+  }
+}
+
 } // namespace
 
 bool has_apps(const session::FrameworkSummary& framework) {
@@ -106,13 +130,17 @@ bool has_apps(const session::FrameworkSummary& framework) {
               == std::string{service_key_prefix} + framework.info().name();
 }
 
-std::vector<scheduler_answer>
-scheduler_survey::ask(const session::FrameworkList& all,
-                      const std::string& path) const {
+bool serves_runtime(const session::FrameworkSummary& framework) {
+  return has_apps(framework) || has_label(framework.info(), durable_label);
+}
+
+std::vector<scheduler_answer> scheduler_survey::ask(
+  const session::FrameworkList& all, const std::string& path,
+  bool (*is_asked)(const session::FrameworkSummary&)) const {
   constexpr size_t threads_limit = 8;
   std::vector<scheduler_answer> answers;
   for (const auto& one : all.frameworks())
-    if (has_apps(one))
+    if (is_asked(one))
       answers.push_back({&one, fail(errc::unreachable, "it has no scheduler")});
   std::atomic<size_t> next = 0;
   auto work = [&] {
@@ -133,7 +161,7 @@ scheduler_survey::examine(const session::FrameworkList& all,
                           const taker& take) const {
   constexpr size_t diagnosis_bytes = size_t{1} << 20;
   auto path = "/agora/doctor?stuckAfter=" + std::to_string(stuck_after.count());
-  // A scheduler that hangs costs one timeout and one finding, not two.
+  // A scheduler that hangs is spared the questions about jobs and volumes.
   session::FrameworkList reachable;
   for (const auto& [framework, body] : ask(all, path)) {
     Diagnosis theirs;
@@ -155,6 +183,7 @@ scheduler_survey::examine(const session::FrameworkList& all,
   }
   examine_jobs(*this, reachable, take);
   examine_planned_backups(*this, reachable, take);
+  examine_stuck_schedulers(*this, all, reachable, take);
   return reachable;
 }
 

@@ -21,6 +21,9 @@ struct scheduler_answer {
 /// Whether it is a service framework or a tenant.
 bool has_apps(const session::FrameworkSummary& framework);
 
+/// Whether its scheduler has /agora/v1/runtime: it has apps, or is durable.
+bool serves_runtime(const session::FrameworkSummary& framework);
+
 /// What the doctor learns from the schedulers. The admin tool, the web UI and
 /// notifications all use it, so they cannot disagree. It blocks.
 struct scheduler_survey {
@@ -35,7 +38,8 @@ struct scheduler_survey {
   /// Asks every service framework and tenant in `all`, several at once, so that
   /// one that hangs does not hold up the others.
   [[nodiscard]] std::vector<scheduler_answer>
-  ask(const session::FrameworkList& all, const std::string& path) const;
+  ask(const session::FrameworkList& all, const std::string& path,
+      bool (*is_asked)(const session::FrameworkSummary&) = has_apps) const;
 
   /// Takes the findings about one framework's apps, jobs and backups.
   using taker

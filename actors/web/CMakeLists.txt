@@ -11,6 +11,7 @@ agora_library(actors/web ACTORS
   SOURCES api/backup_route.cpp
           api/cluster_api.cpp
           api/node_relay.cpp
+          api/runtime_survey.cpp
           demand_summaries.cpp
           destinations.cpp
           drill_worker.cpp

@@ -102,9 +102,11 @@ std::string role_of(const session::FrameworkSummary& framework) {
 }
 
 result<std::string> ticket_for(master_reader& reader,
-                               const session::FrameworkSummary& framework) {
+                               const session::FrameworkSummary& framework,
+                               bool only_views) {
   auto role = role_of(framework);
   session::ToolRequest request;
+  request.mutable_check_token()->set_ticket_only_views(only_views);
   // No operator's token is limited to "*", so that stands for the cluster.
   request.mutable_check_token()->set_ticket_role(
     role == "*" && !framework.has_lineage() ? "" : role);

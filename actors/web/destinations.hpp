@@ -47,6 +47,7 @@ result<proxy_destination> leader_destination(const master_handles& node,
 
 /// Of the reader's principal, and good only within the framework's role.
 result<std::string> ticket_for(master_reader& reader,
-                               const session::FrameworkSummary& framework);
+                               const session::FrameworkSummary& framework,
+                               bool only_views = false);
 
 } // namespace agora::web

@@ -33,8 +33,8 @@ doctor::scheduler_survey survey_schedulers(master_reader& reader,
                                            const std::stop_token& stop) {
   std::map<std::string, std::string> tickets;
   for (const auto& one : all.frameworks())
-    if (is_secure && doctor::has_apps(one)) {
-      auto ticket = ticket_for(reader, one);
+    if (is_secure && doctor::serves_runtime(one)) {
+      auto ticket = ticket_for(reader, one, !doctor::has_apps(one));
       tickets[one.info().id().value()] = ticket ? *ticket : "";
     }
   auto get

@@ -19,9 +19,11 @@ agora_library(runtime/http_server
   SOURCES connection_authentication.cpp connection_tunnel.cpp
           http_connection.cpp http_proxy.cpp
           http_server.cpp request_authentication.cpp request_guard.cpp
-          response_compression.cpp route_pattern.cpp viewer_reply.cpp
+          response_compression.cpp route_pattern.cpp runtime_route.cpp
+          viewer_reply.cpp
   DEPENDS agora::runtime_http_client agora::runtime_security_values
           agora::runtime_contract agora::runtime_json agora::runtime_metrics
+          agora::runtime_workers_report
           $<BUILD_INTERFACE:Boost::headers> spdlog::spdlog ZLIB::ZLIB)
 
 foreach(cold agora_runtime_http_client agora_runtime_http_server)

@@ -3,6 +3,7 @@
 #include "runtime/workers/job_lane.hpp"
 
 #include "runtime/base/fair_share.hpp"
+#include "runtime/workers/activity.hpp"
 
 #include <sys/resource.h>
 
@@ -54,6 +55,26 @@ private:
   std::set<std::shared_ptr<job_lane::queue>> starved_;
 };
 
+/// What the lanes of one name have done. It outlives them, so that metrics
+/// never fall.
+struct lane_totals {
+  std::mutex mutex;
+  turn_counter jobs;
+  uint64_t refused = 0;
+};
+
+struct lane_list {
+  std::mutex mutex;
+  std::set<job_lane::queue*> queues;
+  std::map<std::string, lane_totals> totals;
+};
+
+/// Never destroyed: jobs may outlive main().
+lane_list& all_lanes() {
+  static auto* list = new lane_list;
+  return *list;
+}
+
 } // namespace
 
 struct job_lane::queue : std::enable_shared_from_this<queue> {
@@ -62,13 +83,24 @@ struct job_lane::queue : std::enable_shared_from_this<queue> {
     job_tags tags;
     std::stop_token stop;
     const job_simulator* simulator;
+    /// The name of the actor that has posted it, if any.
+    std::string actor{running_actor()};
+    turn_counter::clock::time_point posted = turn_counter::clock::now();
+    turn_counter::clock::time_point began = {};
   };
 
   using job_ref = std::list<entry>::iterator;
 
   queue(std::string lane_name, lane_limits bounds)
     : name(std::move(lane_name)), limits(bounds) {
-    // nop
+    const std::lock_guard guard{all_lanes().mutex};
+    all_lanes().queues.insert(this);
+    totals = &all_lanes().totals[name];
+  }
+
+  ~queue() {
+    const std::lock_guard guard{all_lanes().mutex};
+    all_lanes().queues.erase(this);
   }
 
   /// @pre The mutex is held, as for all below that do not lock it.
@@ -94,6 +126,7 @@ struct job_lane::queue : std::enable_shared_from_this<queue> {
         busy_keys.insert(key);
       shares[resource].add(owner);
       queued.remove(owner);
+      job->began = turn_counter::clock::now();
       running.splice(running.end(), waiting, job);
     }
   }
@@ -126,6 +159,10 @@ struct job_lane::queue : std::enable_shared_from_this<queue> {
         !job->stop.stop_requested())
       work();
     std::unique_lock lock{mutex};
+    {
+      const std::lock_guard guard{totals->mutex};
+      totals->jobs.add(1, job->began, turn_counter::clock::now());
+    }
     const auto& [resource, key, owner] = job->tags;
     busy_keys.erase(key);
     auto share = shares.find(resource);
@@ -166,6 +203,7 @@ struct job_lane::queue : std::enable_shared_from_this<queue> {
 
   const std::string name;
   const lane_limits limits;
+  lane_totals* totals;
   std::mutex mutex;
   std::condition_variable job_handed;
   std::condition_variable job_ended;
@@ -240,8 +278,11 @@ bool job_lane::post(std::function<void()> job, job_tags tags,
   auto can_run = simulator != nullptr || job_retrier::instance() != nullptr;
   const std::lock_guard guard{queue_->mutex};
   if (!can_run || queue_->is_closed
-      || !queue_->queued.admits(tags.owner, queue_->limits.waiting))
+      || !queue_->queued.admits(tags.owner, queue_->limits.waiting)) {
+    const std::lock_guard totals_guard{queue_->totals->mutex};
+    ++queue_->totals->refused;
     return false;
+  }
   queue_->queued.add(tags.owner);
   queue_->has_resources |= !tags.resource.empty();
   queue_->waiting.push_back(
@@ -272,6 +313,29 @@ bool job_lane::is_busy(const std::string& key) const {
 
 const std::string& job_lane::name() const {
   return queue_->name;
+}
+
+void read_lane_loads(work_loads& lanes, work_loads& actors) {
+  const std::lock_guard list_guard{all_lanes().mutex};
+  for (auto& [name, totals] : all_lanes().totals) {
+    const std::lock_guard guard{totals.mutex};
+    totals.jobs.read(turn_counter::clock::now(), lanes[name]);
+    lanes[name].refused += totals.refused;
+  }
+  for (auto* lane : all_lanes().queues) {
+    const std::lock_guard guard{lane->mutex};
+    auto now = turn_counter::clock::now();
+    lanes[lane->name].waiting += lane->waiting.size();
+    for (const auto& job : lane->running)
+      turn_counter::read_running(job.began, now, lanes[lane->name]);
+    for (const auto* jobs : {&lane->running, &lane->waiting})
+      for (const auto& job : *jobs)
+        if (!job.actor.empty()
+            && actors[job.actor].awaited < now - job.posted) {
+          actors[job.actor].awaited = now - job.posted;
+          actors[job.actor].awaited_lane = lane->name;
+        }
+  }
 }
 
 } // namespace agora

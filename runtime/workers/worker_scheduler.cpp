@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/workers/worker_scheduler.hpp"
 
+#include "runtime/workers/actor_meter.hpp"
 #include "runtime/workers/job_queue.hpp"
 
 #include <caf/logger.hpp>
@@ -99,11 +100,12 @@ private:
   void run() {
     auto& place = ready_.join();
     agora::is_worker = true;
+    agora::actor_meter meter{ready_};
     for (;;) {
       auto* job = ready_.take(place);
       // Who starts an actor sets it, and then each job is noted in CAF's log.
       caf::logger::set_current_actor_system(nullptr);
-      switch (job->resume(this, throughput_)) {
+      switch (meter.resume(job, this, throughput_)) {
         case resumable::resume_later:
           ready_.put(job);
           break;

@@ -101,6 +101,7 @@ agora_library(tools/agora_commands
           commands/history_commands.cpp client/history_filters.cpp
           output/report_view.cpp commands/doctor/bundle_writer.cpp
           commands/doctor/doctor_command.cpp
+          client/runtime_client.cpp commands/doctor/runtime_command.cpp
           commands/doctor/drill_command.cpp
           commands/sharing/volume_commands.cpp
           commands/volume/volume_transfers.cpp

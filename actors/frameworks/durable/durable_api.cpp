@@ -8,6 +8,7 @@
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/metrics/metric_text.hpp"
 #include "runtime/security/security_counters.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 namespace agora::durable {
 
@@ -162,7 +163,7 @@ kit::route_result list_metrics(durable_machine& machine,
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)
                           + to_prometheus_text(security_metrics())
-                          + latency_metrics_text()}};
+                          + latency_metrics_text() + runtime_metrics_text()}};
 }
 
 bool is_route_path(const std::string& path) {

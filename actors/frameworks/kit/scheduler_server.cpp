@@ -3,6 +3,7 @@
 #include "actors/frameworks/kit/scheduler_server.hpp"
 
 #include "actors/frameworks/kit/request_memory.hpp"
+#include "runtime/http/runtime_route.hpp"
 #include "runtime/node/node_program.hpp"
 
 namespace agora::kit {
@@ -34,16 +35,19 @@ serve_scheduler(caf::actor_system& system, node_control& control,
   auto managed = std::move(framework.driver.managed);
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
+  auto node = host.node;
   auto keeper = std::make_shared<scheduler_keeper>(
     system, control, std::move(framework), std::move(host));
   auto started = http_server::start(
     listener.socket.take(), options,
-    [keeper, memory](http_request request, http_reply_ptr reply) {
-      if (auto refusal
-          = memory ? refuse_oversized(request.body, *memory) : std::nullopt)
-        return reply->send(std::move(*refusal));
-      keeper->deliver(std::move(request), std::move(reply));
-    });
+    with_runtime_route(
+      node.name, node.role,
+      [keeper, memory](http_request request, http_reply_ptr reply) {
+        if (auto refusal
+            = memory ? refuse_oversized(request.body, *memory) : std::nullopt)
+          return reply->send(std::move(*refusal));
+        keeper->deliver(std::move(request), std::move(reply));
+      }));
   if (!started)
     return started.error();
   auto server

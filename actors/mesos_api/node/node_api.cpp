@@ -3,9 +3,11 @@
 #include "actors/mesos_api/node/node_api.hpp"
 
 #include "runtime/base/mesos_duration.hpp"
+#include "runtime/http/runtime_route.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
 #include "runtime/validation/mesos_rules.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 namespace agora::mesos {
 
@@ -35,21 +37,22 @@ void node_api::add_routes(router& routes) {
              [this](exchange& asked) {
                return toggle_logging(asked);
              });
-  routes.add(
-    "metrics", permission::view_metrics, lane::quick,
-    [this](exchange& asked) -> answer {
-      auto values = metrics_for(asked.who());
-      if (!values)
-        return std::move(values.error());
-      return http_response{
-        200,
-        {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
-        to_prometheus_text(to_prometheus(*values))
-          + to_prometheus_text(security_metrics())
-          + to_prometheus_text(labelled_metrics(asked.who()))
-          // Their counts would tell a tenant what others do.
-          + (scope_of(asked.who()).empty() ? latency_metrics_text() : "")};
-    });
+  routes.add("metrics", permission::view_metrics, lane::quick,
+             [this](exchange& asked) -> answer {
+               auto values = metrics_for(asked.who());
+               if (!values)
+                 return std::move(values.error());
+               return http_response{
+                 200,
+                 {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+                 to_prometheus_text(to_prometheus(*values))
+                   + to_prometheus_text(security_metrics())
+                   + to_prometheus_text(labelled_metrics(asked.who()))
+                   // Their counts would tell a tenant what others do.
+                   + (scope_of(asked.who()).empty()
+                        ? latency_metrics_text() + runtime_metrics_text()
+                        : "")};
+             });
   routes.add("metrics/snapshot", permission::view_metrics, lane::quick,
              [this](exchange& asked) -> answer {
                auto values = metrics_for(asked.who());
@@ -60,6 +63,16 @@ void node_api::add_routes(router& routes) {
                out.numbers(*values);
                return out.finish();
              });
+  routes.add(
+    "agora/v1/runtime", permission::view, lane::direct,
+    [this](exchange& asked) -> answer {
+      // The actors of a master or an agent work for all tenants.
+      if (auto denied = authorize(asked.who(), permission::view))
+        return denied;
+      return runtime_response(facts_.software.contains("agent") ? "agent"
+                                                                : "master");
+    },
+    "GET");
   routes.add("system/stats.json", permission::view_metrics, lane::direct,
              [](exchange& asked) {
                metric_values values;

@@ -7,6 +7,7 @@
 #include "actors/web/api/backup_route.hpp"
 #include "actors/web/api/node_relay.hpp"
 #include "actors/web/api/route_binding.hpp"
+#include "actors/web/api/runtime_survey.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/request_authentication.hpp"
@@ -160,6 +161,7 @@ add_cluster_api(const leader_routes& leader, const std::string& version) {
       return uncached_json(to_json(make_api_document(version)));
     },
     "GET");
+  add_runtime_survey(leader);
   auto relay = std::make_shared<node_relay>(leader.node);
   routes.add(
     "agora/v1/relay", permission::identify, lane::attached,

@@ -10,6 +10,7 @@
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/container/console_command.hpp"
 #include "tools/agora/commands/demand_commands.hpp"
+#include "tools/agora/commands/doctor/runtime_command.hpp"
 #include "tools/agora/commands/import_command.hpp"
 #include "tools/agora/commands/logs/logs_command.hpp"
 #include "tools/agora/commands/master_commands.hpp"
@@ -62,6 +63,7 @@ tool_commands::tool_commands() {
   add_nesting_commands(line, settings, app, nesting);
   add_site_commands(line, settings, app);
   doctor::add_doctor_command(line, settings);
+  doctor::add_runtime_command(line, settings);
   doctor::add_drill_command(line, settings);
   add_masters();
   add_log();

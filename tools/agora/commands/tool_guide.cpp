@@ -121,6 +121,7 @@ security update-ca
 node revoke S3
 Cluster commands:
 agents -o wide
+runtime 10.0.0.1
 drill --lose rack=a
 drain S3 --wait
 deactivate S3

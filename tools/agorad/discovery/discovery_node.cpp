@@ -7,6 +7,7 @@
 #include "actors/discovery/haproxy/certificate_directory.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/http/runtime_route.hpp"
 #include "runtime/messaging/seen_masters.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agorad/discovery/discovery_outputs.hpp"
@@ -142,10 +143,11 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
   limits.guard = guard_of(*security);
   auto server = http_server::start(
     listener.socket.take(), limits,
-    [actor](http_request request, http_reply_ptr reply) {
-      caf::anon_send(
-        actor, discovery::api_request{std::move(request), std::move(reply)});
-    });
+    with_runtime_route(
+      "discovery", {}, [actor](http_request request, http_reply_ptr reply) {
+        caf::anon_send(
+          actor, discovery::api_request{std::move(request), std::move(reply)});
+      }));
   if (!server)
     control.fail_node(server.error());
   running.shut_down = [actor, security = std::move(*security),

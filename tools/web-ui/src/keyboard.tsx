@@ -19,6 +19,7 @@ export const kernelSections = [
   ["tasks", "Tasks", "t"], ["demands", "Demands", "d"],
   ["frameworks", "Frameworks", "f"], ["reservations", "Reservations", "r"],
   ["endpoints", "Endpoints", "e"], ["network", "Network", "w"],
+  ["runtime", "Runtime", "i"],
 ] as const;
 
 const sections = [...everydaySections, ...kernelSections];

@@ -29,6 +29,7 @@ import {Overview} from "./pages/overview";
 import {ProjectPage, Projects} from "./pages/projects";
 import {Reservations} from "./pages/reservations";
 import {RunPage} from "./pages/run";
+import {Runtime} from "./pages/runtime";
 import {Search} from "./pages/search";
 import {Secrets} from "./pages/secrets";
 import {TaskPage} from "./pages/task";
@@ -47,7 +48,7 @@ const pages = new Map<string, FunctionComponent<{status: Live<Status>}>>(
     credentials: Credentials, search: Search, jobs: Jobs, job: JobPage,
     run: RunPage, demands: Demands, history: HistoryPage, doctor: Doctor,
     network: Network, notifications: Notifications, secrets: Secrets,
-    volumes: Volumes, domains: Domains, tokens: Credentials,
+    volumes: Volumes, domains: Domains, tokens: Credentials, runtime: Runtime,
     "edit-job": JobEditor, projects: Projects, project: ProjectPage}));
 
 /** The pages whose names do not say which section they are in. */
@@ -60,7 +61,7 @@ function Menu({page}: {page: string}) {
     !!name?.startsWith(owners.get(page) ?? page);
   const isUsable = (name: string) => name === "tokens"
     ? secure && level === "admin"
-    : !project || !["notifications", "frameworks"].includes(name);
+    : !project || !["notifications", "frameworks", "runtime"].includes(name);
   const item = (one: readonly [string, string, string]) => isUsable(one[0])
     && <a href={link(one[0])} aria-current={isCurrent(one)}>{one[1]}</a>;
   return <nav>

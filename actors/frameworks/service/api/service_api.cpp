@@ -14,6 +14,7 @@
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/security/security_counters.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 #include <algorithm>
 
@@ -211,7 +212,7 @@ kit::route_result service_api::metrics(const kit::api_call& call) const {
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)
                           + to_prometheus_text(security_metrics())
-                          + latency_metrics_text()}};
+                          + latency_metrics_text() + runtime_metrics_text()}};
 }
 
 } // namespace agora::service

@@ -12,6 +12,7 @@
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/observer.hpp"
 #include "tools/agora/commands/doctor/bundle_writer.hpp"
+#include "tools/agora/commands/doctor/runtime_command.hpp"
 #include "tools/agora/commands/doctor/scheduler_access.hpp"
 #include "tools/agora/output/framework_views.hpp"
 #include "tools/agora/output/table.hpp"
@@ -108,6 +109,7 @@ tool_exit run_doctor(const tool_settings& tool, const doctor_settings& with) {
   if (!seen)
     return report(seen.error());
   auto all = diagnose(*seen);
+  examine_silent_nodes(tool, *seen, all);
   add_scheduler_findings(tool, *seen, with.stuck_after, all);
   rank_findings(all, SIZE_MAX);
   Diagnosis shown;

@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/state/primary_role.hpp"
 #include "runtime/base/recent_log.hpp"
 #include "runtime/contract/program_build.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -204,6 +205,7 @@ http_response diagnose_services(api_call& call) {
   if (!project_of(call)) {
     examine_balancer_versions(call, found);
     examine_forwarding(call, found);
+    doctor::add_stuck_actors(found, "scheduler", runtime_report().actors());
   }
   doctor::rank_findings(found);
   return {200, {{"Content-Type", "application/json"}}, to_json_answer(found)};
