@@ -204,7 +204,7 @@ local_parts(const local_settings& settings,
       "--build-cache-dir",
       (work_dir / "builds").string(),
       "--resources",
-      resources_of_agent(settings.resources, local_agent_ports(work_dir, i))};
+      resources_of_agent(settings.resources, local_agent_ports(i))};
     parts.push_back(part_of("agent-" + std::to_string(i + 1), work_dir,
                             std::move(arguments), settings));
   }
@@ -362,6 +362,12 @@ int run_local_cluster(
     return refuse(
       fail(errc::invalid_config,
            "--agents: at most " + std::to_string(local_agents_limit)));
+  if (settings.agents > local_port_ranges
+      && settings.resources.find("ports") == std::string::npos)
+    return refuse(fail(errc::invalid_config,
+                       "--agents: at most " + std::to_string(local_port_ranges)
+                         + ", since outgoing connections can take the ports "
+                           "that are left; or name ports in --resources"));
   if (settings.masters == 0 || settings.masters > local_masters_limit)
     return refuse(
       fail(errc::invalid_config,
@@ -419,8 +425,6 @@ int run_local_cluster(
   if (!http_port)
     return refuse(http_port.error());
   http.port = http_port->port;
-  if (auto err = mark_local_ports(*work_dir))
-    return refuse(err);
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))

@@ -107,6 +107,10 @@ TEST(command_lines, name_settings_that_nodes_cannot_use) {
     {"agorad", "local", "--work-dir", scratch.file("l"), "--agents", "1000"});
   EXPECT_EQ(agents.code, 2);
   EXPECT_THAT(agents.err, HasSubstr("--agents: at most 50"));
+  auto ports = run_program(
+    {"agorad", "local", "--work-dir", scratch.file("l"), "--agents", "11"});
+  EXPECT_EQ(ports.code, 2);
+  EXPECT_THAT(ports.err, HasSubstr("--agents: at most 10"));
 }
 
 } // namespace

@@ -96,6 +96,8 @@ TEST_F(local_cluster, refuses_another_number_of_masters_than_before) {
 }
 
 TEST_F(local_cluster, OffersNoEphemeralPortsAlsoAfterARestart) {
+  // As in a work directory of an older release.
+  std::filesystem::create_directories(scratch_.file("cluster/agent-3"));
   for (int agents : {3, 4}) {
     start_cluster(agents);
     auto listed = agora({"agents", "--output", "json"}).out;
