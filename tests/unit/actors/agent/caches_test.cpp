@@ -56,9 +56,9 @@ protected:
   fs::path work = scratch.path();
 };
 
-TEST_F(ImageCacheTest, UnpartitionedImagesNeedTheAgentsLogin) {
+TEST_F(ImageCacheTest, NoRoleGetsAnImageOfUnknownOrigin) {
   pull("", "old");
-  EXPECT_TRUE(has("alpha", "old"));
+  EXPECT_FALSE(has("alpha", "old"));
   EXPECT_FALSE(has("alpha", "old", false));
   pull("alpha", "own");
   for (const auto* role : {"", "*", "bravo", "alpha/inner"})
