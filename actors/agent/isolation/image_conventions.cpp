@@ -61,6 +61,7 @@ std::vector<std::string> unmounted_volumes(const container_options& options,
 }
 
 std::vector<std::string> unkept_volumes(const container_options& options,
+                                        const std::filesystem::path& image,
                                         const image_defaults& defaults) {
   // They travel in a status update.
   constexpr size_t paths_limit = 17;
@@ -68,6 +69,12 @@ std::vector<std::string> unkept_volumes(const container_options& options,
       && !(options.docker_rules && options.docker_rules->needs_volumes()))
     return {};
   auto paths = unmounted_volumes(options, defaults);
+  // A volume is a directory, and cannot be mounted on a file.
+  std::erase_if(paths, [&](const std::string& path) {
+    auto file = stat_in_image(image, path);
+    return (file && !S_ISDIR(file->st_mode)) || path == "/etc/hosts"
+           || path == "/etc/hostname" || path == "/etc/resolv.conf";
+  });
   paths.resize(std::min(paths.size(), paths_limit));
   return paths;
 }

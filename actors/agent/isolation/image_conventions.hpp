@@ -39,6 +39,7 @@ std::vector<std::string> unmounted_volumes(const container_options& options,
 
 /// The first of those, if the container must not start with any.
 std::vector<std::string> unkept_volumes(const container_options& options,
+                                        const std::filesystem::path& image,
                                         const image_defaults& defaults);
 
 /// Gives a container with DockerRules the variables that Docker sets.

@@ -55,11 +55,7 @@ image_defaults leased_defaults(const fs::path& work_dir,
                                const container_id& container) {
   auto image
     = read_image_defaults(image_cache{work_dir}.lease_of(container.text()));
-  if (!image)
-    return {};
-  // A VOLUME inside another moves with that one.
-  std::ranges::sort(image->volumes);
-  return std::move(*image);
+  return image ? std::move(*image) : image_defaults{};
 }
 
 /// Two instances must neither take one volume, nor choose one name.
@@ -175,7 +171,9 @@ status image_data::retain(const container_id& container) const {
   const data_note note{
     static_cast<uint32_t>(std::strtoul(lines[0].c_str(), nullptr, 10)),
     lines[1], lines[2], lines[3]};
-  for (const auto& path : leased_defaults(work_dir_, container).volumes)
+  // A VOLUME inside another comes later, and has moved with that one by then.
+  for (auto image = leased_defaults(work_dir_, container);
+       const auto& path : image.volumes)
     if (has_data_below(own / "upper", path))
       if (auto err = move_subtree(own / "upper", path, own / outgoing_data))
         return err;

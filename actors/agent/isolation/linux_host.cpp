@@ -231,7 +231,8 @@ public:
     auto image = read_image_defaults(images_.lease_of(key));
     if (!image)
       return image.error();
-    if (auto paths = unkept_volumes(options, *image); !paths.empty())
+    if (auto paths = unkept_volumes(options, images_.lease_of(key), *image);
+        !paths.empty())
       return provisioned_container{.unkept_paths = std::move(paths)};
     if (starts_in_root(what, images_.lease_of(key), *image))
       image->working_directory = "/";

@@ -35,6 +35,10 @@ bool must_mount(const service_entry& service, const Spec& spec) {
   const auto* target = service.target();
   if (spec.has_pod() || target == nullptr || !gets_image_volumes(spec.app()))
     return false;
+  // Where the user has chosen the volumes, the data follows the reservation.
+  if (std::ssize(image_volume_paths(spec.app()))
+      < spec.app().container().volumes_size())
+    return false;
   // Only the target can get volumes. An older version must not start empty once
   // they have its data.
   if (target->config() != spec.config())
@@ -115,9 +119,9 @@ const Predecessor* binding_predecessor(const service_table& table,
 
 bool inherits_data(const service_entry& service, const instance& which,
                    const App& release) {
-  return which.has_retainable_data && gets_image_volumes(release)
+  return which.has_retainable_data
          && (which.record.has_reservation()
-             || (release.instances() <= 1
+             || (gets_image_volumes(release) && release.instances() <= 1
                  && !has_started_peer(service, which.record)));
 }
 

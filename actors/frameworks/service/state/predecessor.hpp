@@ -23,8 +23,8 @@ const Predecessor* binding_predecessor(const service_table& table,
                                        const service_entry& service,
                                        const Spec& spec);
 
-/// Whether the instance's successor in `release` gets a volume with the data
-/// that the instance's agent retains.
+/// Whether the instance's successor in `release` is sure to get the data that
+/// the instance's agent retains.
 bool inherits_data(const service_entry& service, const instance& which,
                    const App& release);
 
