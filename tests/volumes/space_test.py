@@ -112,7 +112,7 @@ class SpaceTest(VolumeTest):
                          "row")
         self.assertEqual(self.await_task("/quiet")["id"], task)
 
-    def test_a_full_disk_spares_an_images_data_and_needs_no_vain_purge(self):
+    def test_a_full_disk_keeps_an_images_data_and_needs_no_vain_purge(self):
         place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         place.chmod(0o755)
         disk = self.start_on_small_disk("--allowed-host-paths", place)
@@ -121,14 +121,17 @@ class SpaceTest(VolumeTest):
         self.agora("app", "destroy", "/old", "--wait")
         eventually(lambda: self.volumes("agent1", ".retained"))
         self.deploy("/db", image=write_layout(place, Volumes={"/db": {}}),
-                    cmd="exec sleep 600", **QUICK)
+                    cmd="exec sleep 600", **QUICK,
+                    upgradeStrategy={"maximumOverCapacity": 0.5})
         task = self.await_task("/db")["id"]
         self.agora("exec", "/db", "--", "sh", "-c",
                    "head -c 3000000 /dev/zero >/db/rows")
         fill(disk, 85)
-        for _ in range(2):
-            self.await_collection()
-        self.assertEqual(self.await_task("/db")["id"], task)
+        eventually(lambda: self.await_task("/db")["id"] != task)
+        self.agora("app", "scale", "/db", "0", "--wait")
+        [rows] = eventually(
+            lambda: list(disk.glob("volumes/.retained.*/[0-9]*/db/rows")))
+        self.assertEqual(rows.stat().st_size, 3000000)
         self.deploy("/new", **QUICK)
         self.await_task("/new")
 
@@ -152,30 +155,6 @@ class SpaceTest(VolumeTest):
         place.mkdir()
         self.cluster.add_agent("agent1", "--allowed-host-paths", place)
         return write_layout(place, Volumes={"/db/data": {}, "/db/unused": {}})
-
-    def test_a_release_discards_no_data_in_a_volume_of_the_image(self):
-        app = {"id": "/db", "image": self.start_with_image(), "cpus": 0.1,
-               "mem": 32, "cmd": "exec sleep 600", **QUICK}
-        file = self.cluster.directory / "db.json"
-
-        def release(**fields):
-            file.write_text(json.dumps({**app, **fields}))
-            return "app", "deploy", file, "--wait"
-
-        def inside(script):
-            return self.agora("exec", "/db", "--", "sh", "-c", script)
-
-        self.agora(*release())
-        inside("echo row >/db/data/rows")
-        # The first may begin before the scheduler has heard of the data.
-        for _ in range(2):
-            self.assertIn("has written to /db/data", self.refused(
-                *release(env={"V": "2"}, minReadySeconds=20)))
-            eventually(
-                lambda: request(self.services, "/v2/deployments").data == b"[]")
-            self.assertEqual(inside("cat /db/data/rows"), "row\n")
-        self.agora(*release(env={"V": "2"}, discardVolumes=True))
-        self.assertEqual(inside("ls /db/data; echo $V"), "2\n")
 
     def test_data_in_an_uncovered_volume_of_the_image_is_reported(self):
         image = self.start_with_image()

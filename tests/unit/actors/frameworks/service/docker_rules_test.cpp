@@ -59,11 +59,12 @@ protected:
     handle(event);
   }
 
-  void report_written(const std::string& task) {
+  void report_written(const std::string& task, bool is_retained = false) {
     v1::scheduler::Event event;
     auto& used = *event.mutable_usage()->add_tasks();
     used.mutable_task_id()->set_value(task);
     used.add_unkept_paths("/data");
+    used.set_retains_unkept(is_retained);
     handle(event);
   }
 
@@ -92,13 +93,11 @@ TEST_F(DockerRulesTest, AReleaseThatWouldDiscardDataNeedsConsent) {
   EXPECT_FALSE(tasks.contains(task));
 }
 
-TEST_F(DockerRulesTest, AReleaseIsRolledBackIfTheDataWasNotKnownYet) {
-  auto task = start_plain_image();
-  put("/web", "'mem':77");
-  report_written(task);
-  converge();
-  EXPECT_TRUE(tasks.contains(task));
-  EXPECT_NE(get("/v2/apps/web")["app"]["mem"].number(), 77);
+TEST_F(DockerRulesTest, RetainedDataAllowsOnlyAReleaseThatGetsIt) {
+  report_written(start_plain_image(), true);
+  EXPECT_EQ(request("PATCH", "/v2/apps/web", "{'mem':64,'instances':2}").status,
+            422);
+  EXPECT_EQ(request("PATCH", "/v2/apps/web", "{'mem':64}").status, 200);
 }
 
 TEST_F(DockerRulesTest, AProjectNeedsConsentToTakeTheRulesOverItsData) {

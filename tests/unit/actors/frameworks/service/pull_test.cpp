@@ -43,7 +43,7 @@ protected:
     handle(event);
   }
 
-  void report_usage(const std::vector<std::string>& unkept_paths = {}) {
+  void report_usage(const std::vector<std::string>& unkept_paths) {
     v1::scheduler::Event event;
     auto& used = *event.mutable_usage()->add_tasks();
     used.mutable_task_id()->set_value(task());
@@ -122,28 +122,7 @@ TEST_F(SuccessorPullTest, ANewSchedulerAsksAgain) {
   fail_over();
   report_health(task(), true);
   EXPECT_THAT(killed, IsEmpty());
-  report_usage();
   answer(asked().value_or(v1::PullImage{}), v1::ImagePull::PULLED);
-  EXPECT_THAT(killed, SizeIs(1));
-}
-
-TEST_F(SuccessorPullTest, ANewSchedulerStopsNothingBeforeItKnowsOfTheData) {
-  fail_over();
-  report_health(task(), true);
-  answer(release(), v1::ImagePull::PULLED);
-  EXPECT_THAT(killed, IsEmpty());
-  report_usage({"/data"});
-  pass(20'000);
-  EXPECT_THAT(killed, IsEmpty());
-  EXPECT_THAT(to_json(get("/v2/apps/db")["app"]["container"]),
-              HasSubstr("db:1"));
-}
-
-TEST_F(SuccessorPullTest, ANewSchedulerAwaitsUsageOnlyForAWhile) {
-  fail_over();
-  report_health(task(), true);
-  answer(release(), v1::ImagePull::PULLED);
-  pass(15'000);
   EXPECT_THAT(killed, SizeIs(1));
 }
 
