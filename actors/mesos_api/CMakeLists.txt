@@ -17,7 +17,7 @@ agora_library(actors/mesos_api ACTORS
           master/master_api.cpp master/master_reader.cpp
           master/operator_changes.cpp master/operator_reads.cpp
           master/scheduler_api.cpp node/call_stream.cpp node/logging_switch.cpp
-          node/node_api.cpp node/node_client.cpp
+          node/node_api.cpp node/node_client.cpp node/node_request.cpp
   DEPENDS agora::actors_agent_sandbox agora::actors_mesos_protocol
           agora::actors_doctor agora::runtime_pattern agora::runtime_messaging
           agora::runtime_zookeeper agora::runtime_isolation agora::storage_log)

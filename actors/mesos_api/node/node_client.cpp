@@ -24,7 +24,6 @@ node_client::~node_client() {
 }
 
 result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
-  constexpr std::chrono::seconds timeout{20};
   if (ended_)
     return ended_;
   session::ToolRequests body;
@@ -51,11 +50,9 @@ result<session::ToolResponse> node_client::ask(session::ToolRequest request) {
       [&](const caf::down_msg&) {
         ended_ = fail(errc::shutting_down, "this node is shutting down");
       },
-      caf::after(timeout) >>
+      caf::after(node_timeout) >>
         [&] {
-          outcome.emplace(fail(errc::timeout,
-                               "this node did not answer in time; a change "
-                               "may or may not have been made"));
+          outcome.emplace(node_is_late());
         });
   if (!outcome)
     return ended_;

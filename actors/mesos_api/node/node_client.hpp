@@ -10,6 +10,13 @@
 
 namespace agora::mesos {
 
+inline constexpr std::chrono::seconds node_timeout{20};
+
+inline status node_is_late() {
+  return fail(errc::timeout, "this node did not answer in time; a change may "
+                             "or may not have been made");
+}
+
 /// Asks this node what the admin tool would ask it. Blocks, so it is for worker
 /// threads. Requests go by the operator table, like all others.
 class node_client {
