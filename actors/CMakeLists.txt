@@ -3,6 +3,7 @@
 # Each folder below is one target.
 add_subdirectory(agent)
 add_subdirectory(allocator)
+add_subdirectory(backups)
 add_subdirectory(client)
 add_subdirectory(container)
 add_subdirectory(discovery)

@@ -5,7 +5,7 @@ agora_library(actors/doctor_reading
   DEPENDS agora::actors_doctor agora::actors_notify agora::runtime_validation)
 
 agora_library(actors/notifier ACTORS
-  SOURCES doctor_source.cpp notifier.cpp
+  SOURCES doctor_source.cpp notifier.cpp notifier_machine.cpp remote_calls.cpp
   DEPENDS agora::actors_doctor_reading agora::actors_web)
 
 foreach(cold agora_actors_doctor_reading agora_actors_notifier)

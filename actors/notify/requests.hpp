@@ -9,9 +9,8 @@
 
 namespace agora::notify {
 
-/// Sends a request by `leader.ask`. A change is answered with an empty list.
-result<Channels> ask(auto& leader, Request::Action action,
-                     const Channel& channel = {}) {
+inline session::ToolRequest request_for(Request::Action action,
+                                        const Channel& channel = {}) {
   Request inner;
   inner.set_action(action);
   *inner.mutable_channel() = channel;
@@ -19,7 +18,13 @@ result<Channels> ask(auto& leader, Request::Action action,
   inner.SerializeToString(action == Request::LIST || action == Request::POLL
                             ? request.mutable_get_notifications()
                             : request.mutable_set_notifications());
-  auto response = leader.ask(std::move(request));
+  return request;
+}
+
+/// Sends a request by `leader.ask`. A change is answered with an empty list.
+result<Channels> ask(auto& leader, Request::Action action,
+                     const Channel& channel = {}) {
+  auto response = leader.ask(request_for(action, channel));
   if (!response)
     return response.error();
   if (Channels list; list.ParseFromString(response->notifications()))

@@ -3,18 +3,16 @@
 #include "storage/backup/backup_directory.hpp"
 
 #include "runtime/calendar/utc_time.hpp"
-#include "runtime/process/unique_fd.hpp"
+#include "storage/backup/backup_draft.hpp"
 #include "storage/inspection/log_restorer.hpp"
 #include "storage/journal/durable_directory.hpp"
 #include "storage/journal/errno_failure.hpp"
-#include "storage/log/backup_file.hpp"
 
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <fcntl.h>
 #include <unistd.h>
 
 namespace agora::backup {
@@ -25,8 +23,6 @@ namespace fs = std::filesystem;
 
 /// A fifth of the disk stays free for the log and the history, up to this.
 constexpr uint64_t largest_reserve = uint64_t{4} << 30;
-
-constexpr uint64_t unsynced_bytes = uint64_t{4} << 20;
 
 std::string time_in_name(wall_time time) {
   return format_utc("%Y%m%dT%H%M%SZ",
@@ -55,40 +51,6 @@ status delete_file(const fs::path& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT)
     return errno_failure(errno, "remove", path);
   return {};
-}
-
-/// Syncs the file and drops it from the page cache. So no large fsync delays
-/// those of the log, and the verification reads what is on the disk.
-status write_back(const std::string& path) {
-  const unique_fd file{::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW)};
-  if (file.get() < 0 || ::fdatasync(file.get()) != 0)
-    return errno_failure(errno, "write", path);
-  ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
-  return {};
-}
-
-status copy_state(const part_reader& read, wall_time now,
-                  backup_writer writer) {
-  session::ReadBackup next;
-  for (;;) {
-    next.set_number(next.number() + 1);
-    auto part = read(next);
-    if (!part)
-      return std::move(part.error());
-    next.set_backup(part->backup());
-    // The log knows no epoch; a restore takes it from the records.
-    if (next.number() == 1)
-      if (auto bad = writer.begin({part->cluster_id(),
-                                   {part->last().term(), part->last().index()},
-                                   {},
-                                   to_nanoseconds(now)}))
-        return bad;
-    for (const auto& record : part->records())
-      if (auto bad = writer.add(record.key(), record.value()))
-        return bad;
-    if (part->complete())
-      return writer.end();
-  }
 }
 
 } // namespace
@@ -195,42 +157,21 @@ backup_directory::prepare(const std::string& label) const {
   return all->empty() ? stored_backup{} : all->back();
 }
 
-result<stored_backup> backup_directory::add(const part_reader& read,
-                                            wall_time now,
-                                            const std::string& label) const {
+result<std::unique_ptr<backup_draft>>
+backup_directory::begin(wall_time now, const std::string& label) const {
   auto last = prepare(label);
   if (!last)
-    return last;
+    return std::move(last.error());
   auto sequence = last->sequence + 1;
   auto path = options_.path
               / (time_in_name(now) + owner_ + std::to_string(sequence) + label
                  + ".backup");
-  auto draft = path.string() + ".partial";
   // The name is new, and some file systems can only rename by replacing.
   auto file = whole_file::begin(path, true);
   if (!file)
     return std::move(file.error());
-  uint64_t synced = 0;
-  auto write = [&](std::string_view bytes) {
-    auto expected = std::max(last->bytes, file->size() + bytes.size());
-    if (auto bad = make_room(expected - file->size()))
-      return bad;
-    if (auto bad = file->write(bytes))
-      return bad;
-    if (file->size() - synced < unsynced_bytes)
-      return status{};
-    synced = file->size();
-    return write_back(draft);
-  };
-  if (auto bad = copy_state(read, now, backup_writer{write}))
-    return bad;
-  if (auto bad = write_back(draft))
-    return bad;
-  if (auto made = verify(draft, file->size()); !made)
-    return std::move(made.error());
-  if (auto bad = file->finish())
-    return bad;
-  return stored_backup{path, sequence, file->size()};
+  return std::make_unique<backup_draft>(
+    *this, stored_backup{path, sequence, last->bytes}, std::move(*file), now);
 }
 
 status backup_directory::rotate() const {

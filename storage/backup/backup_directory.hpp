@@ -5,10 +5,9 @@
 #include "runtime/base/result.hpp"
 #include "runtime/base/wall_clock.hpp"
 
-#include "agora/session/masters.pb.h"
-
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,9 +41,7 @@ struct verified_backup {
   wall_time made;
 };
 
-/// Answers as a log replica does.
-using part_reader
-  = std::function<result<session::BackupPart>(const session::ReadBackup&)>;
+class backup_draft;
 
 /// One member's backups, named TIME-CLUSTER-MEMBER-SEQUENCE.backup, in a
 /// directory that others may share. It touches no other file. All calls block.
@@ -61,18 +58,19 @@ public:
   /// Verifies backups, from the newest on, until one is intact.
   std::optional<verified_backup> newest_intact() const;
 
-  /// Writes a backup, which gets its name once it is durable and verified.
+  /// Begins a backup. The newest intact one survives any failure of it.
   /// @param label Follows the sequence number. A backup with a label is neither
   ///              listed nor ever deleted.
-  /// @returns errc::store_full, errc::store_corrupt, errc::io_failed, or the
-  ///          error of `read`. The newest intact backup survives any failure.
-  result<stored_backup> add(const part_reader& read, wall_time now,
-                            const std::string& label = {}) const;
+  result<std::unique_ptr<backup_draft>>
+  begin(wall_time now, const std::string& label = {}) const;
 
-  /// Deletes all but the newest `keep`. Call it only after add() has succeeded.
+  /// Deletes all but the newest `keep`. Call it only after a backup is
+  /// finished.
   status rotate() const;
 
 private:
+  friend class backup_draft;
+
   result<std::vector<stored_backup>>
   list_ending(const std::string& suffix) const;
   result<stored_backup> prepare(const std::string& label) const;

@@ -11,19 +11,13 @@ bool raise_gate::ask(uint32_t version, time_point now) {
   if (last_ && last_->version == version
       && now < last_->at + (last_->failure ? retry_interval : outcome_lifetime))
     return !last_->failure;
-  if (ordered_ == 0) {
+  if (ordered_ == 0)
     ordered_ = version;
-    changed_.notify_all();
-  }
   return false;
 }
 
-uint32_t raise_gate::await_order(const std::stop_token& stop,
-                                 time_point deadline) {
-  std::unique_lock lock{mutex_};
-  changed_.wait_until(lock, stop, deadline, [this] {
-    return ordered_ != 0;
-  });
+uint32_t raise_gate::order() const {
+  const std::lock_guard guard{mutex_};
   return ordered_;
 }
 

@@ -5,15 +5,13 @@
 #include "runtime/base/result.hpp"
 
 #include <chrono>
-#include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <stop_token>
 
 namespace agora::backup {
 
 /// Holds a raise of the cluster version until its backup is written. The leader
-/// polls it, and the thread of the backups serves it. So a master that has
+/// polls it, and the actor of the backups serves it. So a master that has
 /// stopped leading makes no further attempt. Thread-safe.
 class raise_gate {
 public:
@@ -27,8 +25,8 @@ public:
   /// Whether the backup is written. If not, it orders one. It never blocks.
   bool ask(uint32_t version, time_point now);
 
-  /// @returns the version of an order; 0 if none came in time.
-  uint32_t await_order(const std::stop_token& stop, time_point deadline);
+  /// The version that waits for its backup; 0 for none.
+  uint32_t order() const;
 
   /// Completes the order.
   void finish(const status& failure, time_point now);
@@ -44,7 +42,6 @@ private:
   };
 
   mutable std::mutex mutex_;
-  std::condition_variable_any changed_;
   uint32_t ordered_ = 0;
   std::optional<outcome> last_;
 };

@@ -2,14 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/base/result.hpp"
 #include "runtime/base/wall_clock.hpp"
-#include "storage/backup/raise_gate.hpp"
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace agora::backup {
 
@@ -30,29 +28,6 @@ struct schedule_status {
   uint64_t files = 0;
   uint64_t bytes = 0;
   uint64_t failures = 0;
-};
-
-/// Hands the status to other threads, which never wait for a disk here.
-class status_cell {
-public:
-  schedule_status get() const {
-    const std::lock_guard guard{mutex_};
-    return status_;
-  }
-
-  void set(schedule_status latest) {
-    const std::lock_guard guard{mutex_};
-    status_ = std::move(latest);
-  }
-
-  raise_gate& gate() {
-    return gate_;
-  }
-
-private:
-  raise_gate gate_;
-  mutable std::mutex mutex_;
-  schedule_status status_;
 };
 
 } // namespace agora::backup

@@ -23,10 +23,10 @@ agora_program(agorad ACTORS
           services/services_node.cpp discovery/supervised_proxy.cpp
           check/machine_check.cpp services/host_directory.cpp
           agent/port_scope.cpp
-          agent/protected_ports.cpp master/scheduled_backups.cpp
+          agent/protected_ports.cpp master/backup_flags.cpp
           services/acme_orders.cpp services/obstacle_finder.cpp
           services/retained_poll.cpp
-          master/master_reports.cpp master/backup_uploader.cpp
+          master/master_reports.cpp master/backup_upload.cpp
           repository_work.cpp setup/site_records.cpp setup/site_restore.cpp
           setup/cluster_access.cpp setup/enrollment.cpp
           setup/firewall_setup.cpp setup/machine_files.cpp
@@ -41,7 +41,7 @@ agora_program(agorad ACTORS
           agora::actors_frameworks_job agora::actors_frameworks_service
           agora::actors_gateway agora::actors_master agora::actors_notifier
           agora::runtime_resources agora::storage_inspection
-          agora::storage_store agora::storage_backup
+          agora::storage_store agora::actors_backups
           agora::runtime_machine_network agora::runtime_backup
           agora::tools_agorad_supervisor agora_allocator agora_version
           agora_web_ui)

@@ -10,7 +10,7 @@
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/master/master_node.hpp"
 #include "actors/replication/replica_options.hpp"
-#include "actors/notifier/notifier.hpp"
+#include "actors/notifier/remote_calls.hpp"
 #include "actors/web/api/answer_codec.hpp"
 #include "actors/web/upload_route.hpp"
 #include "actors/web/web_api.hpp"
@@ -24,6 +24,7 @@
 #include "storage/history/recorder.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "tools/agorad/http_listener.hpp"
+#include "tools/agorad/master/backup_upload.hpp"
 #include "tools/agorad/master/master_reports.hpp"
 #include "tools/agorad/node_end.hpp"
 #include "tools/agorad/security/key_files.hpp"
@@ -262,7 +263,6 @@ result<running_node> start(const master_node_settings& settings,
   auto link = system.spawn(tcp_link, tcp_link_options{});
   replica->link = link;
   master_node_options options;
-  auto backups = std::make_shared<backup::status_cell>();
   options.replica = std::move(*replica);
   set_election_timeout(options, settings.election_timeout.length);
   options.restored = settings.restored;
@@ -302,16 +302,13 @@ result<running_node> start(const master_node_settings& settings,
     control.fail_node(why);
   };
   options.settings.release = own_software();
-  options.settings.backup_before_raise = [backups](uint32_t version) {
-    return backups->gate().ask(version, std::chrono::steady_clock::now());
-  };
-  auto uploads = std::make_shared<backup::backup_uploader>(
-    settings.backups, work_dir / "backup-upload", options.settings.address.host);
-  options.settings.follow_secrets
-    = [uploads, authority = options.settings.authority](const auto* state) {
-        uploads->follow(state, authority->key());
-      };
-  doctor::add_master_reports(options, data, backups, uploads);
+  auto backing_up = backup::options_of(settings.backups, work_dir, data,
+                                       options.settings.address.host);
+  auto board = backing_up.board;
+  auto backups
+    = backup::spawn_backups(system, std::move(backing_up), options.settings);
+  auto owned_backups = own_actor(backups);
+  doctor::add_master_reports(options, data, board);
   auto node = spawn_master_node(system, disk, std::move(options));
   if (!node)
     return node.error();
@@ -319,15 +316,12 @@ result<running_node> start(const master_node_settings& settings,
   auto open = open_gate(system, node->gateway, std::move(listener), guard);
   if (!open)
     return open.error();
-  auto backup_thread = std::make_shared<std::jthread>(backup::start_schedule(settings.backups, work_dir, data, system, node->log, backups));
-  auto upload_thread = std::make_shared<std::jthread>(
-    [uploads, &system, log = node->log](std::stop_token stop) {
-      uploads->run({system, log, std::move(stop)});
-    });
-  http->operator_metrics = [backups, uploads] {
+  caf::anon_send(backups, log_actor{node->log});
+  http->operator_metrics = [board] {
     auto now = std::chrono::system_clock::now();
-    auto all = backup::schedule_metrics(backups->get(), now);
-    uploads->add_metrics(all, now);
+    auto [schedule, uploads] = board->get();
+    auto all = backup::schedule_metrics(schedule, now);
+    uploads.add_metrics(all, now);
     return all;
   };
   declare_master_latencies();
@@ -337,8 +331,11 @@ result<running_node> start(const master_node_settings& settings,
     web::add_web_api(routes, own, leader, AGORA_VERSION, web_ui_files());
     web::add_upload_route(routes, own, std::filesystem::absolute(work_dir / "uploads"));
     auto keeper = keep_images(images, work_dir, authority, routes, own);
-    return std::make_shared<std::pair<std::shared_ptr<void>, std::jthread>>(
-      std::move(keeper), notify::start_notifier(own, guard != nullptr));
+    return std::make_shared<std::pair<std::shared_ptr<void>, owned_actor>>(
+      std::move(keeper),
+      notify::spawn_notifier(*own.system,
+                             {own.master, guard != nullptr,
+                              notify::remote_calls_of(own, guard != nullptr)}));
   };
   auto api = mesos::serve_master(std::move(*http), system, node->master,
                                  node->log, std::move(info));
@@ -350,11 +347,10 @@ result<running_node> start(const master_node_settings& settings,
                settings.max_sessions, connections);
   running_node running;
   running.shut_down
-    = [&system, link, backup_thread, upload_thread,
+    = [&system, link, owned_backups,
        node = std::move(*node), port = *open,
        api = std::move(*api), security = std::move(*security)]() mutable {
-        backup_thread->request_stop();
-        upload_thread->request_stop();
+        owned_backups.reset();
         security.reset();
         close_gate(system, port);
         constexpr auto reason = caf::exit_reason::user_shutdown;

@@ -9,7 +9,7 @@
 #include "tools/agorad/cluster_node.hpp"
 #include "tools/agorad/master/history_flags.hpp"
 #include "tools/agorad/master/kept_images.hpp"
-#include "tools/agorad/master/scheduled_backups.hpp"
+#include "tools/agorad/master/backup_flags.hpp"
 
 #include <chrono>
 #include <cstdint>

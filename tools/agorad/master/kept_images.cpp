@@ -2,26 +2,49 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/master/kept_images.hpp"
 
+#include "actors/backups/backup_actor.hpp"
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/web/images/image_routes.hpp"
 #include "runtime/contract/built_images.hpp"
 #include "runtime/node/command_line.hpp"
-#include "tools/agorad/master/scheduled_backups.hpp"
+
+#include <caf/scoped_actor.hpp>
 
 namespace agora {
 
 namespace {
 
+template <class Answer>
+result<Answer> ask_own_log(const mesos::master_handles& node,
+                           const auto& question, const std::stop_token& stop) {
+  result<Answer> answer
+    = fail(errc::timeout, "this master's log does not answer");
+  if (stop.stop_requested())
+    return answer;
+  const caf::scoped_actor self{*node.system, true};
+  self->request(node.log, std::chrono::seconds{20}, question)
+    .receive(
+      [&](Answer& given) {
+        answer = std::move(given);
+      },
+      [](const caf::error&) {});
+  return answer;
+}
+
 /// It reads all of the state, as a backup does. So it finds every definition,
 /// version, release and task, also of a scheduler that is down.
-result<std::set<std::string>> digests_in_state(const backup::own_log& log) {
-  if (auto own = log.current_status(); !own)
-    return own.error();
+result<std::set<std::string>>
+digests_in_state(const mesos::master_handles& node,
+                 const std::stop_token& stop) {
+  auto own
+    = ask_own_log<session::LogStatus>(node, session::GetLogStatus{}, stop);
+  if (auto bad = own ? backup::check_current(*own) : own.error())
+    return bad;
   std::set<std::string> names;
   session::ReadBackup wanted;
-  for (auto read = log.parts();;) {
+  for (;;) {
     wanted.set_number(wanted.number() + 1);
-    auto part = read(wanted);
+    auto part = ask_own_log<session::BackupPart>(node, wanted, stop);
     if (!part)
       return part.error();
     wanted.set_backup(part->backup());
@@ -57,13 +80,12 @@ keep_images(const kept_images_flags& flags,
             const std::filesystem::path& work_dir,
             const std::shared_ptr<cluster_authority>& authority,
             mesos::router& routes, mesos::master_handles& node) {
-  web::keeper_seams seams{
-    [authority] {
-      return authority ? image_ticket_of_master(*authority) : "";
-    },
-    [system = node.system, log = node.log](const std::stop_token& stop) {
-      return digests_in_state({*system, log, stop});
-    }};
+  web::keeper_seams seams{[authority] {
+                            return authority
+                                     ? image_ticket_of_master(*authority)
+                                     : "";
+                          },
+                          std::bind_front(digests_in_state, node)};
   auto keeper = std::make_shared<web::image_keeper>(
     node, work_dir / kept_images_name,
     images::store_settings{flags.space.bytes, flags.lifetime},

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/backup/backup_directory.hpp"
+#include "storage/backup/backup_draft.hpp"
 #include "storage/backup/backup_schedule.hpp"
+#include "storage/backup/raise_gate.hpp"
 #include "tests/support/scratch_directory.hpp"
 #include "tests/unit/storage/inspection/copied_log.hpp"
 
@@ -43,13 +44,15 @@ protected:
   }
 
   result<stored_backup> add(const std::string& member = "m1") {
-    auto read
-      = [&](const session::ReadBackup& asked) -> result<session::BackupPart> {
-      if (asked.number() > parts.size())
-        return fail(errc::timeout, "no answer");
-      return parts[asked.number() - 1];
-    };
-    auto made = directory(member).add(read, now += 1h);
+    auto draft = directory(member).begin(now += 1h);
+    if (!draft)
+      return draft.error();
+    for (const auto& part : parts)
+      if (auto bad = (*draft)->append(part))
+        return bad;
+    if (parts.empty() || !parts.back().complete())
+      return fail(errc::timeout, "no answer");
+    auto made = (*draft)->finish();
     if (made) {
       EXPECT_FALSE(directory(member).rotate());
     }
@@ -185,9 +188,9 @@ TEST(RaiseGateTest, OpensOnlyForAFreshBackupOfThatVersion) {
   gate.finish(fail(errc::store_full, "full"), now);
   EXPECT_FALSE(gate.ask(17, now));
   EXPECT_EQ(gate.problem(now), "full");
-  EXPECT_EQ(gate.await_order({}, {}), 0U);
+  EXPECT_EQ(gate.order(), 0U);
   EXPECT_FALSE(gate.ask(17, now += raise_gate::retry_interval));
-  EXPECT_EQ(gate.await_order({}, {}), 17U);
+  EXPECT_EQ(gate.order(), 17U);
   gate.finish({}, now);
   EXPECT_TRUE(gate.ask(17, now));
   EXPECT_FALSE(gate.ask(18, now));
