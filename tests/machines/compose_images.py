@@ -10,6 +10,7 @@ import sys
 
 import internet
 from host import HERE
+from production import Production
 
 sys.path.append(str(HERE.parent / "containers"))
 from images import entry  # noqa: E402
@@ -46,15 +47,17 @@ APP = {
         timeout 5 redis-cli -h queue lrem orders 0 "$id" || sleep 0.2; done"""}
 
 
-def publish(cluster):
-    home = max(pathlib.Path("/usr/lib/postgresql").iterdir())
-    path = f"PATH=/usr/bin:/bin:{home}/bin"
-    internet.start_registry(cluster)
+def postgres_home() -> pathlib.Path:
+    return max(pathlib.Path("/usr/lib/postgresql").iterdir())
+
+
+def publish_postgres(cluster: Production) -> None:
+    home = postgres_home()
     internet.publish_image(cluster, "postgres", [
         *programs(ROOT, "/usr/bin/setpriv", *(home / name for name in (
             "bin/postgres", "bin/initdb", "bin/pg_isready", "lib/plpgsql.so",
             "lib/dict_snowball.so", "bin/psql", "bin/pg_dump",
-            "bin/pg_dumpall"))),
+            "bin/pg_dumpall", "lib/amcheck.so"))),
         *files(ROOT, pathlib.Path("/usr/share/postgresql").rglob("*")),
         *accounts("postgres", 999, "/var/lib/postgresql"),
         directory("usr/share/zoneinfo"),
@@ -62,8 +65,14 @@ def publish(cluster):
         directory(PGDATA[1:], 999, 0o1777),
         entry("bin/enter", DROP_ROOT + INITDB + RUN)],
         Entrypoint=["enter"], Cmd=["postgres", "-h", "*", "-c", "jit=off"],
-        Env=[path, f"PGDATA={PGDATA}"], Volumes={PGDATA: {}},
-        StopSignal="SIGINT")
+        Env=[f"PATH=/usr/bin:/bin:{home}/bin", f"PGDATA={PGDATA}"],
+        Volumes={PGDATA: {}}, StopSignal="SIGINT")
+
+
+def publish(cluster):
+    home = postgres_home()
+    internet.start_registry(cluster)
+    publish_postgres(cluster)
     internet.publish_image(cluster, "redis", [
         *programs(ROOT, "/usr/bin/setpriv", "/usr/bin/redis-server",
                   "/usr/bin/redis-cli"),
@@ -74,5 +83,5 @@ def publish(cluster):
         *programs(ROOT, home / "bin/psql", "/usr/bin/redis-cli"),
         *(entry(name, f"#!/bin/sh -e\n{text}\n".encode())
           for name, text in APP.items())],
-        Env=[path], Cmd=["httpd", "-f", "-p", "80", "-h", "/srv"],
-        platform=HISTORY)
+        Env=[f"PATH=/usr/bin:/bin:{home}/bin"],
+        Cmd=["httpd", "-f", "-p", "80", "-h", "/srv"], platform=HISTORY)

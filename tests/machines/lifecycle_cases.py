@@ -8,6 +8,7 @@ import manual_setup
 from batch_workload import short_jobs
 from host import until
 from outages import leader_last, leading_machine, restart
+from production import Production
 from verdict import FAILED, KILLED, SHORT, SLOW
 
 # The commit of the previous release, 0.24.
@@ -66,9 +67,14 @@ def replace_servers(cluster):
         host.shell("agora status")
 
 
-def left_to_upgrade(cluster):
+def findings(cluster: Production, check: str) -> list[dict]:
     report = json.loads(cluster.tool("doctor", "--output=json").stdout)
-    return [one for one in report["findings"] if one["check"] == "versions"]
+    return [finding for finding in report["findings"]
+            if finding["check"] == check]
+
+
+def left_to_upgrade(cluster):
+    return findings(cluster, "versions")
 
 
 def install_previous_release(cluster):

@@ -247,3 +247,14 @@ class Production:
         yield
         self.settle()
         allowance.end = time.monotonic()
+
+
+class PublicProduction(Production):
+    """Its machines advertise their public addresses, and have no firewalls."""
+    firewalls = ()
+    agent_settings = ()
+
+    def add_host(self) -> Host:
+        host = super().add_host()
+        host.private, host.address = host.address, host.public
+        return host

@@ -20,6 +20,7 @@ from fixture import IdleSite, input_rules, killed
 from links import captured
 from network import public_addresses
 from outside import answering
+from production import PublicProduction
 
 OPERATOR, _ = public_addresses(100)
 # Each request has it in its query, and each answer repeats PAGE.
@@ -30,14 +31,8 @@ SITES = ("bridge", "cluster", "host")
 LINK_LOCAL = "169.254.77.7"
 
 
-class PublicSite(IdleSite):
-    firewalls = ()
-    agent_settings = ()
-
-    def add_host(self):
-        host = super().add_host()
-        host.private, host.address = host.address, host.public
-        return host
+class PublicSite(IdleSite, PublicProduction):
+    pass
 
 
 def setting(host, name):

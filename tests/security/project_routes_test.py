@@ -13,7 +13,7 @@ import urllib.parse
 from client import JSON
 from cluster import connect, eventually, request
 from projects import TASK, ProjectsBase, field
-from routes_test import call_types
+from searches import call_types
 from secure import ROOT, bearer, marathon
 
 # The requests that a master answers for such a token, if they name nothing.

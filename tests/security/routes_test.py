@@ -14,23 +14,14 @@ import urllib.parse
 
 from client import JSON, Scheduler, Stream, post, scalars
 from cluster import BIN, eventually, request
-from secure import ROOT, SecureTest, bearer, marathon
+from searches import call_types
+from secure import SecureTest, bearer, marathon
 
 # It is in the names of all that the tenant "victim" has.
 CANARY = "victim"
 OPEN_ROUTES = {"/health", "/ping", "/ui", "/agora/sso", "/agora/v1/ca"} | {
     f"/agora/sso/{step}" for step in ("provider", "device", "redeem", "login")
 }
-
-
-def call_types(node):
-    text = (ROOT / f"proto/agora/v1/operator/{node}.proto").read_text()
-    types = re.search(r"message Call \{\s*enum Type \{(.*?)\}", text, re.S)[1]
-    return [
-        name
-        for name in re.findall(r"^\s*(\w+) = ", types, re.M)
-        if name != "UNKNOWN"
-    ]
 
 
 def listed_routes(server):

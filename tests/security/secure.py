@@ -7,58 +7,21 @@ import getpass
 import json
 import os
 import pathlib
-import socket
-import ssl
-import struct
 import subprocess
 import unittest
 
+from actor_port import (AGENT, EXECUTOR, REPLICA, SCHEDULER, TOOL,  # noqa: F401
+                        dial, open_session)
 from client import JSON, Scheduler
 from cluster import BIN, INHERITED, Cluster, LeaderAddress, eventually, request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 IS_ROOT = os.geteuid() == 0
 TASK_USER = "nobody" if IS_ROOT else getpass.getuser()
-AGENT, SCHEDULER, EXECUTOR, TOOL, REPLICA = range(1, 6)
 
 
 def bearer(token):
     return {"Authorization": token and f"Bearer {token}"}
-
-
-def dial(address):
-    host, port = address.split(":")
-    return socket.create_connection((host, int(port)), timeout=30)
-
-
-def open_session(
-    address, kind, ca_file=None, node=None, token="", more=b"", keep=None
-):
-    """Asks an actor port for a session: returns the refusal, or None.
-
-    `node` is a directory with node.pem and node.key. The connection stays open
-    as long as the ExitStack `keep`.
-    """
-    connection = dial(address)
-    if ca_file:
-        context = ssl.create_default_context(cafile=ca_file)
-        if node:
-            context.load_cert_chain(node / "node.pem", node / "node.key")
-        connection = context.wrap_socket(
-            connection, server_hostname="localhost"
-        )
-    size = bytes([len(token) & 127 | 128, len(token) >> 7])
-    content = bytes([8, 1, 16, kind, 50]) + size + token.encode() + more
-    with contextlib.ExitStack() as own, connection.makefile("rb") as reader:
-        (keep or own).enter_context(connection)
-        connection.sendall(
-            b"agora\0\0\1"
-            + struct.pack(">IBQ", len(content) + 9, 1, 1)
-            + content
-        )
-        length, answer = struct.unpack(">8xIB", reader.read(13))
-        text = reader.read(length - 1)[9:]
-        return None if answer == 2 else text.decode()
 
 
 class SecureTest(unittest.TestCase):

@@ -6,7 +6,6 @@ The routes come from the product, so a new one is searched as it appears.
 """
 
 import base64
-import contextlib
 import json
 import pathlib
 import re
@@ -16,10 +15,9 @@ from client import JSON, Scheduler, Stream, scalars
 from cluster import connect, eventually, request
 from project_routes_test import ROWS
 from projects import TASK, ProjectsBase, field
-from routes_test import call_types
+from searches import EMBEDS, call_types, marks_in, readable_paths
 from secure import bearer, marathon
 
-MARK = re.compile(r"hush-[a-z]+")
 COMPOSE = """
 services:
   web:
@@ -42,14 +40,6 @@ services:
     x-agora: {schedule: "0 0 1 1 *"}
 configs: {conf: {content: "password ${MARK}config"}}
 """
-
-
-def marks_in(text):
-    """Also those in Base64, as JSON has Protobuf's bytes."""
-    for word in re.findall(r'"((?:[\w+/]{4}){3,}[\w+/=]{4})"', text):
-        with contextlib.suppress(ValueError):
-            text += base64.b64decode(word).decode(errors="replace")
-    return {mark.removeprefix("hush-") for mark in MARK.findall(text)}
 
 
 class ViewerTest(ProjectsBase):
@@ -196,29 +186,18 @@ class ViewerTest(ProjectsBase):
                   *read("/v2/apps/shop/idle/versions")["versions"],
                   *(deployment["id"] for deployment in read("/v2/deployments")),
                   *(run["id"] for run in read("/agora/runs")["runs"])]}
-        lines = request(self.root, "/help").data.decode().splitlines()
-        paths = {line.split()[1] for line in lines if line.startswith("GET ")}
-        self.assertGreater(len(paths), 70)
-        while pattern := next(filter(re.compile(r"[+?]|/\*(?!$)").search,
-                                     paths), None):
-            paths.remove(pattern)
-            before, mark, after = re.split(r"([+*?])", pattern, maxsplit=1)
-            paths |= {before + name.replace("*", "%2A") + after
-                      for name in names[mark]}
-        return [path.replace("/::", "::").replace("*", "shop")
-                for path in paths]
+        table = request(self.root, "/help").data.decode()
+        self.assertGreater(table.count("GET "), 70)
+        return readable_paths(table, names)
 
     def test_every_route_of_the_schedulers(self):
-        embeds = "&".join(f"embed={part}" for part in (
-            "agora apps.tasks apps.deployments app.tasks group.groups "
-            "group.apps group.pods lastUnusedOffers history").split())
         # Most pairs of a route and a name are of different kinds.
         paths = [path for path in self.scheduler_paths() if self.http(
             self.root, "GET", path, self.operator)[0] < 400]
 
         def answers(token):
             for path in paths:
-                for target in path, f"{path}?short=true&{embeds}":
+                for target in path, f"{path}?{EMBEDS}":
                     yield target, self.http(self.root, "GET", target, token)[1]
 
         self.assertOnlyOperatorsRead(

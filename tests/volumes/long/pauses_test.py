@@ -15,6 +15,7 @@ import time
 from cluster import eventually
 from move_postgres_test import POSTGRES
 from pause_fixture import PauseTest
+from pgbench import SMALL_SERVER, SUMS
 from restic_fixture import restic
 
 BACKUPS = 20
@@ -28,14 +29,7 @@ while True:
 SERVER = f"""PATH={POSTGRES}:$PATH
 initdb -U app -A trust --data-checksums data/pg
 {CLOCK} &
-exec postgres -D data/pg -h 127.0.0.1 -k '' -c shared_buffers=8MB \\
-  -c max_wal_size=32MB -c min_wal_size=32MB"""
-# Each transaction of pgbench adds the same amount to all four.
-SUMS = """select (select sum(abalance) from pgbench_accounts),
-  (select sum(tbalance) from pgbench_tellers),
-  (select sum(bbalance) from pgbench_branches),
-  (select sum(delta) from pgbench_history),
-  (select count(*) from pgbench_history)"""
+exec postgres -D data/pg -h 127.0.0.1 -k '' {SMALL_SERVER}"""
 
 
 def client(program, host, *words):
