@@ -30,9 +30,11 @@ from network_case import cluster_network
 from pipeline_cases import backfill, python
 from postgres_case import (postgres, postgres_async, postgres_changes,
                            postgres_restored, start_idle)
-from production import Production
+from production import Production, PublicProduction
 from rebalance_case import rebalance
 from release_case import releases
+from safe_defaults_case import (safe_defaults, safe_defaults_upgraded,
+                                start_previous_with_init)
 from ship_case import ship
 from sleep_case import sleep
 from soak import soak
@@ -48,9 +50,11 @@ UNSHARE = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid",
 SKIPPED = 77
 LONGEST = {"https", "mix", "whole-story"}
 WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story",
-              "whole-story"}
+              "whole-story", "safe-defaults", "safe-defaults-upgraded"}
 # These cases upgrade from the previous release, which tools/test-long builds.
-UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story"}
+UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story",
+            "safe-defaults-upgraded"}
+PUBLIC = {"safe-defaults", "safe-defaults-upgraded"}
 # These cases build their clusters in their own ways.
 STARTS = {upgrade: start_previous_release, https: start_with_acme,
           first_day: start_with_stopwatch, story: start_with_domains,
@@ -58,9 +62,11 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           postgres: start_idle, postgres_changes: start_idle,
           postgres_async: start_idle, postgres_restored: start_idle,
           upgrade_leader_last: start_previous_release,
-          whole_story: start_with_init}
+          whole_story: start_with_init,
+          safe_defaults_upgraded: start_previous_with_init}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
-                backfill, python, rebalance, releases, ship, sleep, *STARTS):
+                backfill, python, rebalance, releases, ship, sleep,
+                safe_defaults, *STARTS):
     case(further)
 # The soak takes hours, so it runs only by name.
 DEFAULT_CASES = list(CASES)
@@ -71,7 +77,7 @@ def parse_options():
     parser = argparse.ArgumentParser(
         prog="tools/test-long machines", description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="cases:\n" + "\n".join(f"  {name:21} {function.__doc__}"
+        epilog="cases:\n" + "\n".join(f"  {name:22} {function.__doc__}"
                                       for name, function in CASES.items()))
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="default: all but the soak")
@@ -83,6 +89,7 @@ def parse_options():
     add("--minutes", type=float, default=20, help="of https, mix and soak (20)")
     add("--seed", type=int, default=1,
         help="of mix, soak, jobs and releases (1)")
+    add("--backups", type=int, default=20, help="of safe-defaults (20)")
     add("--plot", type=pathlib.Path, default=BUILD / "soak.svg",
         help="for the soak's figures, with a CSV file beside it")
     add("--quick", action="store_true",
@@ -98,6 +105,8 @@ def parse_options():
         parser.error(f"no such case: {', '.join(unknown)}; --help lists them")
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
+    if options.backups < 1:
+        parser.error("--backups must be at least 1")
     unfit = WITH_HTTPS if options.nginx else set()
     if unfit & set(options.cases):
         parser.error("only HAProxy serves HTTPS; leave out --nginx")
@@ -119,7 +128,8 @@ def parse_options():
 def play_inside(directory, options):
     """Plays the case that `directory` is named after."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    cluster = Production(directory, directory.with_name("current"), options)
+    kind = PublicProduction if directory.name in PUBLIC else Production
+    cluster = kind(directory, directory.with_name("current"), options)
     problems = []
     try:
         if options.quick:
