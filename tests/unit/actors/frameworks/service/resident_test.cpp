@@ -409,6 +409,69 @@ TEST(InferredVolumesTest, APodsVolumesMustKeepTheirMountPaths) {
   EXPECT_EQ(errors_for({"log", "rows"}), 2U);
 }
 
+TEST(InferredVolumesTest, VolumesAtOnePathNeedTheirContainersToDiffer) {
+  // The tasks a and b have the volumes 0 and 1, each at "data".
+  auto errors_for = [](const std::vector<std::string>& containers) {
+    auto add = [](Spec& spec, const std::string& container,
+                  const std::string& name, const std::string& path) {
+      auto& volume = *spec.mutable_app()->mutable_container()->add_volumes();
+      volume.set_container_path(path);
+      volume.mutable_persistent()->set_size(10);
+      auto& user = *spec.mutable_pod()->add_containers();
+      user.set_name(container);
+      user.add_volume_mounts()->set_name(name);
+      user.mutable_volume_mounts(0)->set_mount_path("data");
+    };
+    Spec before;
+    Spec after;
+    before.set_inferred(true);
+    add(before, "a", "0", "data");
+    add(before, "b", "1", "data");
+    for (const auto& container : containers)
+      add(after, container, "of-" + container, "of-" + container);
+    const service_context context{1};
+    findings found;
+    carry_volumes(context.table, before, after, 1, found);
+    return found.errors.size();
+  };
+  EXPECT_EQ(errors_for({"a", "b"}), 0U);
+  EXPECT_EQ(errors_for({"b", "a"}), 2U);
+  EXPECT_EQ(errors_for({"x", "y"}), 1U);
+}
+
+TEST(PurgeWatchTest, ADeletionExpiresOnlyOnceAllOfItsDataIsGone) {
+  using ids = purge_watch::retained_ids;
+  constexpr timestamp day = 86'400'000;
+  service_context context{1};
+  auto& deleted = context.table.deleted;
+  for (const std::string name : {"db", "files"}) {
+    DeletedRecord record;
+    record.mutable_spec();
+    auto& reservation = (*record.mutable_reservations())[name];
+    reservation.mutable_place()->mutable_agent_id()->set_value("agent");
+    deleted.add({day, "/" + name}, record);
+  }
+  std::optional<ids> answer;
+  purge_watch watch{context, [&] {
+                      return answer;
+                    }};
+  auto records_after = [&](const std::vector<std::optional<ids>>& answers) {
+    for (const auto& next : answers) {
+      answer = next;
+      context.now += day;
+      watch.run_if_due();
+    }
+    return deleted.records().size();
+  };
+  EXPECT_EQ(records_after({ids{}, ids{}, ids{}}), 2U);
+  context.now += 30 * day;
+  EXPECT_EQ(records_after({std::nullopt, std::nullopt}), 2U);
+  EXPECT_EQ(records_after({ids{"agent"}, ids{"agent"}}), 2U);
+  EXPECT_EQ(records_after({ids{}, ids{"db.0"}, ids{"db.0"}, ids{}}), 2U);
+  EXPECT_EQ(records_after({ids{}}), 0U);
+  EXPECT_FALSE(watch.next_deadline());
+}
+
 TEST_F(ResidentTest, AnAddedVolumeIsCreatedOnlyOnce) {
   start();
   put("/db", "'volumes':{'a':5,'data':10}");
