@@ -286,12 +286,12 @@ void avoid_lost_address(cluster_node_settings& settings) {
     settings.http_listen->host = "127.0.0.1";
 }
 
-result<std::shared_ptr<container_host>> make_agent_host(const agent_node_settings& settings, agent_options& options, const std::shared_ptr<master_link>& masters) {
+result<std::shared_ptr<container_host>> make_agent_host(const agent_node_settings& settings, bool starts_tasks, agent_options& options, const std::shared_ptr<master_link>& masters) {
   auto ports = protected_ports(settings);
   if (!ports)
     return ports.error();
   auto flags = settings.isolation;
-  flags.starts_tasks = !settings.stops_tasks;
+  flags.starts_tasks = starts_tasks;
   flags.settings.ports = std::move(*ports);
   flags.settings.write_image_ticket = image_ticket_writer(masters);
   return make_container_host(flags, options);
@@ -316,7 +316,7 @@ result<running_node> start(const agent_node_settings& settings,
   options->executor_key = *security ? (*security)->executor_key : "";
   if (auto err = prepare_cgroups(settings.isolation, *options))
     return err;
-  auto containers = make_agent_host(settings, *options, *security ? (*security)->masters() : nullptr);
+  auto containers = make_agent_host(settings, !settings.stops_tasks, *options, *security ? (*security)->masters() : nullptr);
   if (!containers)
     return containers.error();
   disk = std::move(*opened);
@@ -461,7 +461,7 @@ result<agent_options> probe_agent(const agent_node_settings& settings,
   auto options = make_options(settings, work_dir, 0);
   if (!options)
     return options;
-  if (auto host = make_agent_host(settings, *options, nullptr); !host)
+  if (auto host = make_agent_host(settings, false, *options, nullptr); !host)
     return host.error();
   return options;
 }

@@ -21,7 +21,7 @@ struct isolation_flags {
   std::string network_users;
   /// Empty: `advertised` after `agorad init` or `join`, and else `open`.
   std::string task_ports;
-  /// False for `stop-tasks`, which must also work without nft.
+  /// False for `stop-tasks`, and for the `check` before `init` installs nft.
   bool starts_tasks = true;
   /// Empty: those of the nodes; see protected_ports().
   std::string protected_ports;

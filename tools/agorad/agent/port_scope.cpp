@@ -2,9 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/agent/port_scope.hpp"
 
-#include "actors/agent/firewall/kernel_rules.hpp"
+#include "actors/agent/firewall/machine_table.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/network/machine_addresses.hpp"
+#include "runtime/network/network_programs.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
@@ -73,13 +74,23 @@ status choose_port_scope(const std::string& flag, const agent_options& options,
 }
 
 status check_port_rules(const isolation_settings& settings) {
-  if (settings.rules.scope == firewall::port_scope::open || ::geteuid() != 0
-      || firewall::can_load_table({"00000000", cni_settings{}.bridge_subnet}))
+  auto rules = settings.rules;
+  if (rules.scope == firewall::port_scope::open || ::geteuid() != 0)
+    return {};
+  // Only the guard: an old nft may leave the bridge's rules to CNI's plugins.
+  rules.agent = "00000000";
+  // Ranges that are wrong have a message of their own.
+  rules.admitted.clear();
+  network::RuleState sample;
+  (*sample.mutable_assigned())[1] = "sample";
+  auto err = network::run_command("nft --check -f -",
+                                  firewall::plan_table(rules, sample).script);
+  if (!err)
     return {};
   // Unlike that of a wrong setting, this code lets systemd try again.
   return fail(errc::launch_failed,
-              "nft cannot load the rules that close tasks' ports to "
-              "strangers; install nftables, or set `task-ports = open`");
+              "cannot close tasks' ports to strangers: " + text_of(err)
+                + "; install nftables, or set `task-ports = open`");
 }
 
 } // namespace agora

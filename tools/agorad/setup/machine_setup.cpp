@@ -4,6 +4,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/invitation_link.hpp"
 #include "runtime/node/node_config.hpp"
+#include "tools/agorad/agent/port_scope.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/security/key_files.hpp"
 #include "tools/agorad/setup/adoption.hpp"
@@ -75,6 +76,16 @@ status provide_packages(const setup_request& request) {
   return {};
 }
 
+/// Its agent would not start, and leave the machine half set up.
+status check_agent_rules(const machine& own) {
+  auto agent = own.node("agent").values;
+  isolation_settings settings;
+  settings.rules.address = own.record.address;
+  if (agent["task-ports"] != "open")
+    settings.rules.scope = firewall::port_scope::cluster;
+  return check_port_rules(settings);
+}
+
 status prepare_machine(setup_request& request) {
   auto& own = request.own;
   auto lacking = check_machine(own);
@@ -92,6 +103,8 @@ status prepare_machine(setup_request& request) {
     say(line.starts_with(' ') ? line : "Note: the agent " + line);
   if (request.settings.dry_run)
     return {};
+  if (auto bad = check_agent_rules(own))
+    return bad;
   // The units of an archive come with settings files.
   auto bad = provide_users_and_units(own, !request.settings.foreground);
   return bad ? bad : own.plan(request.overrides);
