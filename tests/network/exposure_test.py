@@ -5,13 +5,17 @@
 The machines have no firewalls. The tests build on each other, in the order of
 their names.
 """
+import contextlib
 import http.client
+import itertools
 import json
 import logging
 import re
 import socket
+import ssl
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import exposed
 import peers
@@ -19,7 +23,7 @@ from exposed import await_equal, both, echo, plain_app, spread
 from fixture import IdleSite, input_rules, killed
 from links import captured
 from network import public_addresses
-from outside import answering
+from outside import DATAGRAM, PATIENCE, answering, answers
 from production import PublicProduction
 
 OPERATOR, _ = public_addresses(100)
@@ -45,6 +49,19 @@ def configure(host, name, value):
     host.stop("agent")
     host.shell(f"sed -i '/^{name}/d' /etc/agora/agent.conf")
     host.start("agent", **{name: value})
+
+
+def serves(address, port):
+    """Whether "80/tcp" gives a page, "53/tcp" a record, or UDP a reply."""
+    number, kind = port.split("/")
+    if kind == "udp":
+        return answers(address, port)
+    with contextlib.suppress(OSError), \
+            socket.create_connection((address, number), PATIENCE) as link:
+        link.sendall(len(DATAGRAM).to_bytes(2) + DATAGRAM if number == "53"
+                     else b"GET / HTTP/1.0\r\n\r\n")
+        return bool(link.recv(1))
+    return False
 
 
 class ExposureTest(unittest.TestCase):
@@ -164,6 +181,23 @@ class ExposureTest(unittest.TestCase):
                 return {port for _, port in answering([host.public], ports)}
         await_equal(self, lambda: reached(host), ports)
         await_equal(self, lambda: reached(self.site.outside), public)
+        self.check_discovery_without_rules(
+            {"5432/tcp", "3478/udp", *both(53)}, {"4000/tcp", "4001/udp"})
+
+    def check_discovery_without_rules(self, private, public):
+        def served(client):
+            ports = sorted(private | public)
+            with client.entered(), ThreadPoolExecutor(len(ports)) as pool:
+                return set(itertools.compress(ports, pool.map(
+                    lambda port: serves(self.one.public, port), ports)))
+
+        # As after a reboot, discovery starts with no agent and no rules.
+        with killed(self.one, "agent"):
+            self.one.stop("discovery", "INT")
+            self.one.shell("nft flush ruleset")
+            self.one.start("discovery")
+            await_equal(self, lambda: served(self.one), private | public)
+            self.assertEqual(served(self.site.outside), public)
 
     def test_2_a_machine_that_joins_is_admitted_and_protected(self):
         self.site.join(self.two, "worker")
@@ -225,6 +259,29 @@ class ExposureTest(unittest.TestCase):
             self.one.shell(fault)
             self.assert_encrypted()
 
+    def test_2_and_no_request_of_a_masquerading_network(self):
+        directory = self.two.settings / "cni"
+        directory.mkdir()
+        (directory / "own.conf").write_text(json.dumps({
+            "cniVersion": "1.0.0", "name": "own", "type": "bridge",
+            "bridge": "own0", "isDefaultGateway": True, "ipMasq": True,
+            "ipam": {"type": "host-local", "subnet": "10.80.1.0/24"}}))
+        configure(self.two, "cni-config-dir", "/etc/agora/cni")
+        with self.one.entered():
+            server = self.enterContext(
+                socket.create_server((self.one.public, 0)))
+        server.settimeout(60)
+        url = "http://%s:%d/" % server.getsockname() + MARK.decode()
+        self.addCleanup(self.site.insist, "app", "destroy", "/caller",
+                        "--force", "--wait")
+        with captured(self.two, "eth1") as frames:
+            peers.apply(self.site, {
+                "id": "/caller", "image": f"{exposed.REGISTRY}/plain",
+                "network": "own", "cmd": f"wget {url}; sleep 600"}, wait=False)
+            link = self.enterContext(server.accept()[0])
+            self.assertIn(MARK, link.recv(1000))
+        self.assertFalse(MARK in frames)
+
     def test_2_and_older_network_switches_once_all_peers_answer(self):
         self.site.insist("app", "destroy", "/cluster", "--wait")
         self.site.insist("network", "disable")
@@ -251,12 +308,21 @@ class ExposureTest(unittest.TestCase):
         for name in SITES:
             self.site.insist("app", "destroy", f"/{name}", "--wait")
 
+    def check_tcp_without_rules(self):
+        port, _ = exposed.echo_ports("echo", self.two)
+        with self.two.entered():
+            self.assertTrue(answers(self.two.public, port))
+        self.assertEqual(self.site.outside.answering(self.two, [
+            port for port in self.ports[self.two] if port.endswith("tcp")]),
+            set())
+
     def test_3_a_restart_without_masters_admits_the_same_machines(self):
         with killed(self.one, "master"):
             with killed(self.two, "agent"):
                 self.assert_closed_to_the_public(self.two)
                 # So the rules that follow are those of the new process.
                 self.two.shell("nft flush ruleset")
+                self.check_tcp_without_rules()
             self.await_reached(self.two, self.one)
             self.assert_closed_to_the_public(self.two)
         self.site.insist("app", "list")
@@ -294,3 +360,21 @@ class ExposureTest(unittest.TestCase):
     def test_8_the_operator_reaches_a_tenant_from_outside_the_cluster(self):
         self.site.agora("tenant", "create", "team")
         self.site.insist("app", "list", tenant="team")
+
+    def test_8_then_a_tenant_gets_no_certificate_for_a_server(self):
+        host = self.one
+        (host.disk / "team.token").write_text(
+            self.site.agora("token", "create", "--tenant", "team"))
+        # Its connection comes from the server, as one through the relay does.
+        host.start_daemon(
+            "AGORA_CA_FILE=/etc/agora/ca.pem AGORA_TOKEN_FILE=/srv/team.token "
+            f"exec agorad discovery --master {host.public}:7050 "
+            f"--listen {host.public}:0 --work-dir /srv/team/discovery",
+            "test -s /srv/team/discovery/port")
+        port = int((host.disk / "team/discovery/port").read_text())
+        context = ssl.create_default_context(cafile=host.settings / "ca.pem")
+        with host.entered():
+            link = self.enterContext(
+                socket.create_connection((host.public, port), 60))
+        with self.assertRaisesRegex(ssl.SSLError, "IP address mismatch"):
+            context.wrap_socket(link, server_hostname=host.public)

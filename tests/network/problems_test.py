@@ -7,7 +7,7 @@ import re
 import fixture
 from fixture import TUNNEL_PORT, changed, input_rules, killed
 from outages import restart
-from peers import app, apply, command, find, leases, running, wait
+from peers import app, apply, find, leases, running, wait
 
 
 class ProblemsTest(fixture.TwoMachinesTest):
@@ -126,16 +126,17 @@ class ProblemsTest(fixture.TwoMachinesTest):
     def test_agent_without_nft_starts_no_task(self):
         with changed(self.two, "mount --bind /dev/null /usr/sbin/nft",
                      "umount /usr/sbin/nft"):
-            restart(self.two, ["agent"])
+            # Its tasks' assigned ports would be open to strangers.
+            self.two.stop("agent")
+            self.assertIn("install nftables, or set", self.two.shell(
+                "timeout 20 agorad agent --config /etc/agora/agent.conf 2>&1"
+                " || :"))
+            self.two.start("agent", **{"task-ports": "open"})
             self.await_finding("nft")
             apply(self.site, app("/db", self.two), wait=False)
             wait("explain names the feature", lambda: "network:cluster"
                  in self.site.agora("explain", "app", "/db"))
-            # Its assigned port would be open to strangers.
-            apply(self.site, app("/open", self.two, network=None, port=None,
-                                 cmd=command("/open", "$PORT0")), wait=False)
-            wait("explain names the remedy", lambda: "install nftables"
-                 in self.site.agora("explain", "app", "/open"))
-            self.assertEqual(running("/db") + running("/open"), [])
+            self.assertEqual(running("/db"), [])
+        self.two.shell("sed -i /^task-ports.=/d /etc/agora/agent.conf")
         restart(self.two, ["agent"])
         find("/db")

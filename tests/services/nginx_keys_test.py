@@ -25,7 +25,7 @@ class NginxKeysTest(ServicesTest):
         routed = {"id": "/routed", "cmd": "true", "instances": 0,
                   "domains": ["routed"], "http": CLOSED,
                   "labels": {"traefik.enable": "true"}}
-        self.assertIn("Traefik routes this app", request(
+        self.assertIn("Traefik gets no instances", request(
             self.services, "/v2/apps", json.dumps(routed),
             {"Content-Type": "application/json"}).getheader("Agora-Warning"))
         self.serve("closed", http=CLOSED)

@@ -16,9 +16,11 @@ TEST_F(ServicesTest, PythonMarathonClientWorks) {
 
 TEST_F(ServicesTest, PrometheusDiscoversInstancesAndScrapesTheScheduler) {
   std::ofstream{file("metrics.txt")} << "answer 42\n";
-  ASSERT_EQ(
-    deploy(app("web", web_server()) + "instances: 2\nhealthChecks: [{}]").code,
-    0);
+  ASSERT_EQ(deploy(app("web", web_server())
+                   + "instances: 2\nhealthChecks: [{}]\n"
+                   + "http: {paths: {/admin: {allow: [192.0.2.1]}}}")
+              .code,
+            0);
   std::ofstream{file("prometheus.yml")} << R"(
 global: {scrape_interval: 200ms}
 scrape_configs:

@@ -205,6 +205,41 @@ TEST_F(RollbackTest, ARuleThatTheOldVersionCannotTakeIsRefused) {
   EXPECT_THAT(answer.raw.body, HasSubstr("the old version"));
 }
 
+TEST_F(RollbackTest, ARuleThatAForcedCanarysRollbackWouldDropIsRefused) {
+  // Three agents cannot finish this upgrade.
+  put("/web", "'cmd':'v2','constraints':[['hostname','UNIQUE']],'canary':{}");
+  converge();
+  while (!tasks_of("v1").empty())
+    crash("v1");
+  put("/web", "'cmd':'v3','constraints':[],'canary':{'steps':[{'percent':1}]}");
+  ASSERT_TRUE(web().has_canary());
+  ASSERT_EQ(web().old_spec()->app().cmd(), "v2");
+  auto answer
+    = request("PUT", "/v2/apps/web?force=true",
+              "{'http':{'paths':{'/admin':{'allow':['192.0.2.1']}}}}");
+  EXPECT_EQ(answer.status, 422);
+  EXPECT_THAT(answer.raw.body, HasSubstr("roll it back first"));
+}
+
+TEST_F(RollbackTest, OtherBalancersGetNoTaskWhileAVersionHasRules) {
+  auto listed = [&] {
+    auto tasks = get("/v2/apps?embed=apps.tasks")["apps"].items()[0]["tasks"];
+    EXPECT_EQ(get("/v2/tasks")["tasks"].items().size(), tasks.items().size());
+    EXPECT_EQ(get("/api/state")["Apps"].items().at(0)["Tasks"].items().empty(),
+              tasks.items().empty());
+    return tasks.items().size();
+  };
+  put("/web", "'http':{'paths':{'/':{'allow':['192.0.2.1']}}},'canary':{}");
+  converge();
+  EXPECT_EQ(listed(), 0U);
+  EXPECT_EQ(get("/v2/tasks?embed=agora")["tasks"].items().size(), 4U);
+  EXPECT_EQ(get("/v2/apps/web/tasks")["tasks"].items().size(), 4U);
+  put("/web", "'http':{}");
+  EXPECT_EQ(listed(), 0U);
+  converge();
+  EXPECT_EQ(listed(), 4U);
+}
+
 /// Each member is the `paths` of a version, whose prefix is /api; that of the
 /// old one is /api/v1.
 struct rule_edit {
