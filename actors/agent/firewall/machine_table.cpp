@@ -4,12 +4,14 @@
 
 #include "actors/agent/firewall/guest_limits.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/balancer_keys.hpp"
 #include "runtime/network/address_plan.hpp"
 #include "runtime/network/machine_addresses.hpp"
 #include "runtime/security/crypto.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -179,14 +181,19 @@ std::string short_hash(const std::string& text) {
 std::set<std::string>
 admitted_sources(const rule_settings& settings, const network::RuleState& state,
                  const std::vector<network::link_address>& own) {
-  element_set sources{"127.0.0.0/8", "::1", settings.bridge_subnet};
+  element_set ranges{"127.0.0.0/8", "::1", settings.bridge_subnet};
+  if (state.has_network())
+    ranges.insert(state.network().range());
+  auto sources = ranges;
   sources.insert(settings.admitted.begin(), settings.admitted.end());
   sources.insert(state.machines().hosts().begin(),
                  state.machines().hosts().end());
-  if (state.has_network())
-    sources.insert(state.network().range());
+  // Gateways come and go with tasks, and each change reloads HAProxy.
   for (const auto& link : own)
-    sources.insert(link.address);
+    if (std::ranges::none_of(ranges, [&](const std::string& range) {
+          return network_contains(range, link.address);
+        }))
+      sources.insert(link.address);
   return sources;
 }
 
