@@ -39,8 +39,11 @@ agora_program(service_simulation ACTORS
           services/serving/verdict_checker.cpp
           services/serving/simulated_discovery.cpp
           services/serving/load_checker.cpp
+          background/background_run.cpp background/backup_checker.cpp
+          background/channel_checker.cpp
   DEPENDS agora::actors_discovery_decisions agora::actors_frameworks_service
           agora::actors_frameworks_job agora::actors_planning
+          agora::actors_backups agora::actors_notifier
           agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation history_simulation
              service_simulation)
@@ -90,7 +93,10 @@ add_test(NAME service_simulation.moves
   COMMAND service_simulation --profile moves --seeds 1-5)
 add_test(NAME service_simulation.primary
   COMMAND service_simulation --profile primary --seeds 1-5)
+add_test(NAME service_simulation.background
+  COMMAND service_simulation --profile background --seeds 1-5)
 set_tests_properties(service_simulation.before service_simulation.moves
+  service_simulation.background
   service_simulation.primary service_simulation.projects PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME service_simulation.drill

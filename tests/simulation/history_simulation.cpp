@@ -6,11 +6,10 @@
 // Runs clusters whose masters keep their histories; see README.md.
 
 #include "actors/testing/tool_client.hpp"
-#include "storage/history/history_directory.hpp"
 #include "storage/history/queries.hpp"
 #include "tests/seeds/seed_program.hpp"
 #include "tests/simulation/fault_injector.hpp"
-#include "tests/support/memory_bulk_store.hpp"
+#include "tests/simulation/kept_history.hpp"
 
 #include <spdlog/fmt/fmt.h>
 
@@ -19,15 +18,6 @@ namespace agora::simulation {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// One master's history, which outlives its processes but not its disk.
-struct kept_history {
-  std::shared_ptr<bulk_store> data;
-  std::string disk_uid;
-  bool is_disk_full = false;
-  /// How often it has begun without data.
-  uint64_t beginnings = 0;
-};
 
 class history_run {
 public:
@@ -68,30 +58,10 @@ private:
                    const std::filesystem::path& path,
                    master_node_options& options) {
     auto& kept = histories_[which.number - 1];
-    if (const auto& uid = which.disk->identity().uid;
-        std::exchange(kept.disk_uid, uid) != uid) {
-      kept.data = std::make_shared<memory_bulk_store>();
-      ++kept.beginnings;
-    }
+    keep_history(sim_, kept, which, path, options);
     // The second master's queue overflows, for single roles and for all.
-    options.settings.recorder = which.number == 2
-                                  ? std::make_shared<history::recorder>(1'000)
-                                  : std::make_shared<history::recorder>();
-    auto& disk = *(options.history_disk
-                   = std::make_shared<history::directory_settings>());
-    disk.path = path;
-    disk.bounds.segment_bytes = 4'000;
-    disk.measure_disk = [&kept] {
-      constexpr uint64_t size = uint64_t{1} << 40;
-      return std::filesystem::space_info{size, size,
-                                         kept.is_disk_full ? 0 : size};
-    };
-    disk.uptime = [this] {
-      return sim_.passed();
-    };
-    disk.open_in_memory = [data = kept.data] {
-      return std::shared_ptr<bulk_store>{data.get(), [data](bulk_store*) {}};
-    };
+    if (which.number == 2)
+      options.settings.recorder = std::make_shared<history::recorder>(1'000);
   }
 
   void fill_some_disk() {

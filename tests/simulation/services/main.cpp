@@ -6,6 +6,7 @@
 // Runs the service framework in simulated clusters; see ../README.md.
 
 #include "tests/seeds/seed_program.hpp"
+#include "tests/simulation/background/background_run.hpp"
 #include "tests/simulation/fault_injector.hpp"
 #include "tests/simulation/leader_checker.hpp"
 #include "tests/simulation/services/await.hpp"
@@ -117,6 +118,8 @@ void limit_last_agent(tested_cluster& cluster, std::string& name) {
 seeds::seed_result run_services(const seeds::seed_order& order) {
   if (order.profile == "tenants")
     return run_tenants(order);
+  if (order.profile == "background")
+    return run_background(order);
   if (order.profile == "before")
     return run_before(order);
   if (order.profile == "projects")
@@ -206,7 +209,7 @@ int main(int argc, char** argv) {
     "service_simulation",
     "Runs the service framework on virtual time, with faults, and checks it.",
     {"calm", "faults", "chaos", "tenants", "before", "projects", "serving",
-     "networks", "releases", "drill", "moves", "primary"},
+     "networks", "releases", "drill", "moves", "primary", "background"},
     agora::simulation::run_services}
     .execute(argc, argv);
 }
