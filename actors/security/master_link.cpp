@@ -70,8 +70,20 @@ master_link::master_link(caf::actor_system& system,
       self->system(), caf::actor_cast<caf::strong_actor_ptr>(self), masters,
       link, link_limits);
     return {[self, leader](const master_question& asked) {
-      relay_question(self, leader, asked, true);
-    }};
+              relay_question(self, leader, asked, true);
+            },
+            [self, leader](session::ToolRequest& request) {
+              auto promise = self->make_response_promise();
+              auto deliver
+                = [promise](result<session::ToolResponse> answer) mutable {
+                    if (answer)
+                      promise.deliver(std::move(*answer));
+                    else
+                      promise.deliver(std::move(answer.error()));
+                  };
+              relay_question(self, leader, {std::move(request), deliver}, true);
+              return promise;
+            }};
   });
 }
 

@@ -2,36 +2,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/web/master_routes.hpp"
-
-#include <deque>
-#include <mutex>
-#include <thread>
+#include "actors/interfaces.hpp"
 
 namespace agora::web {
 
-/// The cluster's total and allocated resources over the last hour, as this
-/// master has applied them. Sampling begins with the first read, so a cluster
-/// that is never looked at pays nothing. Not stored. Thread-safe.
-class usage_history {
-public:
-  explicit usage_history(master_handles node) : node_(std::move(node)) {
-    // nop
-  }
+/// USAGE HISTORY: the cluster's total and allocated resources over the last
+/// hour, as this master has applied them. Sampling begins with the first read,
+/// so a cluster that is never looked at pays nothing. Not stored.
+using usage_history_actor = caf::typed_actor<
+  // From a route. Replies {"samples": [...]}, the oldest first.
+  caf::replies_to<caf::get_atom>::with<std::string>,
+  // INTERNAL: time for a sample.
+  caf::reacts_to<caf::tick_atom>>;
 
-  /// {"samples": [...]}, the oldest first. The first call blocks.
-  std::string to_json();
-
-private:
-  void sample();
-
-  master_handles node_;
-  std::once_flag started_;
-  std::mutex mutex_;
-  /// JSON objects.
-  std::deque<std::string> samples_;
-  /// Last: it uses the others.
-  std::jthread sampler_;
-};
+usage_history_actor spawn_usage_history(caf::actor_system& system,
+                                        master_actor master);
 
 } // namespace agora::web

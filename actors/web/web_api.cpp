@@ -18,6 +18,8 @@
 #include "runtime/http/viewer_reply.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/security/project_access.hpp"
+#include "runtime/workers/await_answer.hpp"
+#include "runtime/workers/owned_actor.hpp"
 
 namespace agora::web {
 
@@ -179,6 +181,15 @@ std::vector<leader_routes::row> leader_rows(const leader_routes& leader) {
   };
 }
 
+mesos::route_handler usage_route(const master_handles& node) {
+  auto history = spawn_usage_history(*node.system, node.master);
+  return [history, owned = own_actor(history)](exchange&) -> mesos::answer {
+    auto samples = await_answer<std::string>(history, mesos::node_timeout,
+                                             caf::get_atom::value);
+    return uncached_json(samples ? *samples : R"({"samples":[]})");
+  };
+}
+
 } // namespace
 
 void add_web_api(router& routes, master_handles& node,
@@ -190,10 +201,7 @@ void add_web_api(router& routes, master_handles& node,
   routes.add("agora/whoami", permission::identify, lane::direct,
              describe_client);
   routes.add("agora/usage", permission::view_cluster, lane::quick,
-             for_projects<mesos::route_handler>(
-               [history = std::make_shared<usage_history>(node)](exchange&) {
-                 return uncached_json(history->to_json());
-               }));
+             for_projects<mesos::route_handler>(usage_route(node)));
   routes.add(
     "agora/exec", permission::operate, lane::attached,
     for_projects<mesos::route_handler>(std::bind_front(relay_exec, node)),

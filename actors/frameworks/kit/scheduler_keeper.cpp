@@ -6,114 +6,126 @@
 #include "runtime/node/node_program.hpp"
 
 #include <caf/actor_system.hpp>
+#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 
 #include <random>
 
 namespace agora::kit {
 
-scheduler_keeper::scheduler_keeper(caf::actor_system& system,
-                                   node_control& control,
-                                   framework_options framework,
-                                   host_options options)
-  : system_(system),
-    control_(control),
-    framework_(std::move(framework)),
-    options_(std::move(options)),
-    thread_([this] {
-      run();
-    }) {
-  // nop
-}
+namespace {
 
-scheduler_keeper::~scheduler_keeper() {
-  stop();
-}
+struct keeper_state {
+  static inline const char* name = "scheduler keeper";
 
-void scheduler_keeper::deliver(http_request request, http_reply_ptr reply) {
-  const std::lock_guard guard{mutex_};
-  if (scheduler_)
-    caf::anon_send(scheduler_,
-                   api_request{std::move(request), std::move(reply)});
-}
-
-void scheduler_keeper::stop() {
-  {
-    const std::lock_guard guard{mutex_};
-    stopping_ = true;
-    changed_.notify_all();
+  /// Whether a new scheduler would fail in the same way.
+  bool is_fatal(const status& reason) const {
+    return code_of(reason) == errc::version_mismatch
+           || code_of(reason) == errc::store_corrupt
+           || (code_of(reason) == errc::conflict && !had_role);
   }
-  if (thread_.joinable())
-    thread_.join();
-}
 
-void scheduler_keeper::run() {
-  constexpr std::chrono::milliseconds restart_pause{500};
-  for (;;) {
-    auto reason = run_one();
-    std::unique_lock lock{mutex_};
-    if (stopping_)
-      return;
-    // Under a parent, a new process takes its place.
-    if (framework_.driver.managed && !reason)
-      return control_.stop(0);
-    if (framework_.driver.managed || is_fatal(reason))
-      return control_.fail_node(reason);
-    logfmt::warn("scheduler ended, starting a new one reason=\"{}\"",
-                 reason ? describe(reason) : "it has abdicated");
-    if (changed_.wait_for(lock, restart_pause, [this] {
-          return stopping_;
-        }))
-      return;
-  }
-}
+  node_control* control = nullptr;
+  framework_options framework;
+  host_options options;
+  framework_driver_actor driver;
+  host_actor scheduler;
+  /// The master has accepted this process before, so its settings are right.
+  bool had_role = false;
+  bool is_stopping = false;
+};
 
-bool scheduler_keeper::is_fatal(const status& reason) const {
-  return code_of(reason) == errc::version_mismatch
-         || code_of(reason) == errc::store_corrupt
-         || (code_of(reason) == errc::conflict && !had_role_);
-}
+using keeper_self = scheduler_keeper_actor::stateful_pointer<keeper_state>;
 
-status scheduler_keeper::run_one() {
-  auto options = framework_;
-  options.driver.on_role = [this](const scheduler_actor& to,
-                                  const scheduler_role& role) {
-    had_role_ = had_role_ || role.what != scheduler_role::kind::disconnected;
-    framework_.driver.on_role(to, role);
-  };
-  auto driver = spawn_framework(system_, std::move(options),
-                                [this](auto& system, const auto& spawned) {
-                                  return start_scheduler(system, spawned);
-                                });
-  std::optional<status> ended;
-  driver->attach_functor([&](const caf::error& reason) {
-    const std::lock_guard guard{mutex_};
-    ended = reason;
-    scheduler_ = nullptr;
-    changed_.notify_all();
-  });
-  std::unique_lock lock{mutex_};
-  changed_.wait(lock, [&] {
-    return ended || stopping_;
-  });
-  lock.unlock();
-  caf::anon_send_exit(driver, caf::exit_reason::user_shutdown);
-  lock.lock();
-  changed_.wait(lock, [&] {
-    return ended.has_value();
-  });
-  return ended.value_or(status{});
-}
-
-scheduler_actor
-scheduler_keeper::start_scheduler(caf::actor_system& system,
-                                  const framework_driver_actor& driver) {
+void start_driver(keeper_self self) {
+  auto& state = self->state;
+  const scheduler_keeper_actor keeper{self};
+  auto framework = state.framework;
+  framework.driver.on_role
+    = [keeper, tell = framework.driver.on_role](const scheduler_actor& to,
+                                                const scheduler_role& role) {
+        if (role.what != scheduler_role::kind::disconnected)
+          caf::anon_send(keeper, caf::ok_atom::value);
+        tell(to, role);
+      };
   std::random_device entropy;
-  options_.seed = uint64_t{entropy()} << 32 | entropy();
-  auto spawned = spawn_host(system, driver, options_);
-  const std::lock_guard guard{mutex_};
-  scheduler_ = spawned;
-  return spawned;
+  state.options.seed = uint64_t{entropy()} << 32 | entropy();
+  state.driver = spawn_framework(
+    self->system(), std::move(framework),
+    [keeper, options = state.options](caf::actor_system& system,
+                                      const framework_driver_actor& driver) {
+      auto spawned = spawn_host(system, driver, options);
+      caf::anon_send(keeper, spawned);
+      return scheduler_actor{spawned};
+    });
+  self->monitor(state.driver);
+}
+
+void driver_ended(keeper_self self, const status& reason) {
+  constexpr std::chrono::milliseconds restart_pause{500};
+  auto& state = self->state;
+  state.driver = nullptr;
+  state.scheduler = nullptr;
+  if (state.is_stopping)
+    return self->quit();
+  // Under a parent, a new process takes its place.
+  if (state.framework.driver.managed && !reason)
+    return state.control->stop(0);
+  if (state.framework.driver.managed || state.is_fatal(reason))
+    return state.control->fail_node(reason);
+  logfmt::warn("scheduler ended, starting a new one reason=\"{}\"",
+               reason ? describe(reason) : "it has abdicated");
+  self->delayed_send(self, restart_pause, caf::tick_atom::value);
+}
+
+scheduler_keeper_actor::behavior_type
+scheduler_keeper(keeper_self self, node_control* control,
+                 framework_options framework, host_options options) {
+  self->state.control = control;
+  self->state.framework = std::move(framework);
+  self->state.options = std::move(options);
+  self->set_down_handler([self](const caf::down_msg& down) {
+    driver_ended(self, down.reason);
+  });
+  self->set_exit_handler([self](const caf::exit_msg& exit) {
+    self->state.is_stopping = true;
+    if (self->state.driver)
+      self->send_exit(self->state.driver, exit.reason);
+    else
+      self->quit();
+  });
+  start_driver(self);
+  return {
+    [self](api_request& request) {
+      if (self->state.scheduler)
+        caf::anon_send(self->state.scheduler, std::move(request));
+    },
+    [self](host_actor& scheduler) {
+      self->state.scheduler = std::move(scheduler);
+    },
+    [self](caf::ok_atom) {
+      self->state.had_role = true;
+    },
+    [self](caf::tick_atom) {
+      start_driver(self);
+    },
+  };
+}
+
+} // namespace
+
+scheduler_keeper_actor spawn_scheduler_keeper(caf::actor_system& system,
+                                              node_control& control,
+                                              framework_options framework,
+                                              host_options options) {
+  return system.spawn(scheduler_keeper, &control, std::move(framework),
+                      std::move(options));
+}
+
+void stop_scheduler_keeper(const scheduler_keeper_actor& keeper) {
+  const caf::scoped_actor self{keeper.home_system(), true};
+  self->send_exit(keeper, caf::exit_reason::user_shutdown);
+  self->wait_for(keeper);
 }
 
 } // namespace agora::kit

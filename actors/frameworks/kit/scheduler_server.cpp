@@ -36,8 +36,8 @@ serve_scheduler(caf::actor_system& system, node_control& control,
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
   auto node = host.node;
-  auto keeper = std::make_shared<scheduler_keeper>(
-    system, control, std::move(framework), std::move(host));
+  auto keeper = spawn_scheduler_keeper(system, control, std::move(framework),
+                                       std::move(host));
   auto started = http_server::start(
     listener.socket.take(), options,
     with_runtime_route(
@@ -46,14 +46,17 @@ serve_scheduler(caf::actor_system& system, node_control& control,
         if (auto refusal
             = memory ? refuse_oversized(request.body, *memory) : std::nullopt)
           return reply->send(std::move(*refusal));
-        keeper->deliver(std::move(request), std::move(reply));
+        caf::anon_send(keeper,
+                       api_request{std::move(request), std::move(reply)});
       }));
-  if (!started)
+  if (!started) {
+    stop_scheduler_keeper(keeper);
     return started.error();
+  }
   auto server
     = std::make_shared<std::unique_ptr<http_server>>(std::move(*started));
   return std::function<void()>{[keeper, server] {
-    keeper->stop();
+    stop_scheduler_keeper(keeper);
     server->reset();
   }};
 }

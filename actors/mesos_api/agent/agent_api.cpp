@@ -13,7 +13,7 @@ namespace agora::mesos {
 
 agent_api::agent_api(node_facts facts, caf::actor_system& system,
                      agent_actor agent, const std::filesystem::path& work_dir)
-  : node_api(std::move(facts)),
+  : node_api(system, std::move(facts)),
     system_(system),
     agent_(std::move(agent)),
     caches_(work_dir),

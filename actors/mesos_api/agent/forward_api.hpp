@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/mesos_api/agent/container_api.hpp"
+#include "runtime/base/fair_share.hpp"
 #include "runtime/messaging/forwarded_socket.hpp"
 
 namespace agora::mesos {

@@ -3,17 +3,16 @@
 #pragma once
 
 #include "actors/mesos_api/master/master_reader.hpp"
+#include "runtime/workers/owned_actor.hpp"
 #include "runtime/zookeeper/leader_publisher.hpp"
-
-#include <thread>
 
 namespace agora::mesos {
 
-/// Has this master published in ZooKeeper for as long as it leads, and logs the
-/// outcome.
+/// Owns the actor that has this master published in ZooKeeper for as long as it
+/// leads, and that logs the outcome.
 class leader_announcer {
 public:
-  leader_announcer(master_handles node,
+  leader_announcer(const master_handles& node,
                    std::shared_ptr<leader_publisher> publisher,
                    v1::MasterInfo info);
 
@@ -23,16 +22,8 @@ public:
   }
 
 private:
-  void follow_leadership();
-  void log_change();
-
-  master_handles node_;
-  v1::MasterInfo info_;
   std::shared_ptr<leader_publisher> publisher_;
-  std::optional<leader_record> record_;
-  publication_state logged_;
-  /// Last: it uses the others.
-  std::jthread thread_;
+  owned_actor actor_;
 };
 
 } // namespace agora::mesos

@@ -54,7 +54,7 @@ void add_framework_metrics(const session::FrameworkSummary& framework,
 
 master_api::master_api(node_facts facts, master_handles node,
                        v1::MasterInfo info)
-  : node_api(std::move(facts)),
+  : node_api(*node.system, std::move(facts)),
     node_(std::move(node)),
     info_(std::move(info)),
     events_(node_) {

@@ -2,20 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <spdlog/common.h>
+#include "runtime/workers/owned_actor.hpp"
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
-#include <thread>
 
 namespace agora::mesos {
 
-/// Turns the debug log on for a while. Thread-safe.
+/// Owns the actor that turns the debug log on for a while. Its calls block.
 class logging_switch {
 public:
-  logging_switch();
-  ~logging_switch();
+  explicit logging_switch(caf::actor_system& system);
 
   /// 0 is the configured level; any other is "debug", for at most a week.
   void set(uint32_t level, std::chrono::nanoseconds duration);
@@ -23,16 +19,7 @@ public:
   uint32_t level() const;
 
 private:
-  void apply(uint32_t level);
-  void expire();
-
-  spdlog::level::level_enum configured_;
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  uint32_t level_ = 0;
-  std::chrono::steady_clock::time_point until_;
-  bool stopping_ = false;
-  std::thread timer_;
+  owned_actor actor_;
 };
 
 } // namespace agora::mesos

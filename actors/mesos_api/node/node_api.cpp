@@ -11,7 +11,8 @@
 
 namespace agora::mesos {
 
-node_api::node_api(node_facts facts) : facts_(std::move(facts)) {
+node_api::node_api(caf::actor_system& system, node_facts facts)
+  : facts_(std::move(facts)), logging_(system) {
   // nop
 }
 

@@ -31,7 +31,7 @@ struct node_facts {
 /// version, flags, metrics, logging and files.
 class node_api {
 public:
-  explicit node_api(node_facts facts);
+  node_api(caf::actor_system& system, node_facts facts);
   virtual ~node_api() = default;
 
   /// Adds the routes of this class. `routes` must end before this object.

@@ -7,44 +7,29 @@
 #include "actors/web/images/image_routes.hpp"
 #include "runtime/contract/built_images.hpp"
 #include "runtime/node/command_line.hpp"
-
-#include <caf/scoped_actor.hpp>
+#include "runtime/workers/await_answer.hpp"
 
 namespace agora {
 
 namespace {
 
-template <class Answer>
-result<Answer> ask_own_log(const mesos::master_handles& node,
-                           const auto& question, const std::stop_token& stop) {
-  result<Answer> answer
-    = fail(errc::timeout, "this master's log does not answer");
-  if (stop.stop_requested())
-    return answer;
-  const caf::scoped_actor self{*node.system, true};
-  self->request(node.log, std::chrono::seconds{20}, question)
-    .receive(
-      [&](Answer& given) {
-        answer = std::move(given);
-      },
-      [](const caf::error&) {});
-  return answer;
-}
+constexpr std::chrono::seconds own_log_timeout{20};
 
 /// It reads all of the state, as a backup does. So it finds every definition,
 /// version, release and task, also of a scheduler that is down.
 result<std::set<std::string>>
 digests_in_state(const mesos::master_handles& node,
                  const std::stop_token& stop) {
-  auto own
-    = ask_own_log<session::LogStatus>(node, session::GetLogStatus{}, stop);
+  auto own = await_answer<session::LogStatus>(node.log, own_log_timeout,
+                                              session::GetLogStatus{});
   if (auto bad = own ? backup::check_current(*own) : own.error())
     return bad;
   std::set<std::string> names;
   session::ReadBackup wanted;
-  for (;;) {
+  while (!stop.stop_requested()) {
     wanted.set_number(wanted.number() + 1);
-    auto part = ask_own_log<session::BackupPart>(node, wanted, stop);
+    auto part
+      = await_answer<session::BackupPart>(node.log, own_log_timeout, wanted);
     if (!part)
       return part.error();
     wanted.set_backup(part->backup());
@@ -53,6 +38,7 @@ digests_in_state(const mesos::master_handles& node,
     if (part->complete())
       return names;
   }
+  return fail(errc::shutting_down, "the master is shutting down");
 }
 
 std::string image_ticket_of_master(const cluster_authority& authority) {

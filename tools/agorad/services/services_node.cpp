@@ -156,14 +156,13 @@ result<running_node> start_services(services_node_settings settings,
   node.guard = guard_of(*security);
   node.role = managed ? managed->role : "";
   framework.masters = settings.masters;
-  auto hosts = std::make_shared<host_directory>(system, settings.masters);
-  auto obstacles = std::make_shared<obstacle_finder>(system, settings.masters);
   auto credentials = process_credentials();
   auto masters = std::make_shared<master_link>(
     system, settings.masters, credentials ? *credentials : nullptr);
+  auto obstacles = std::make_shared<obstacle_finder>(masters->actor());
   auto host = service::service_host_options(
     node, *scope, settings.drain_timeout,
-    {std::bind_front(&host_directory::read, hosts),
+    {spawn_host_directory(system, masters->actor()),
      std::bind_front(&obstacle_finder::find, obstacles),
      poll_retained(masters, node.role)});
   host.companion = job_companion(system, settings.masters, node, *scope);
@@ -182,14 +181,13 @@ result<running_node> start_services(services_node_settings settings,
     *orders = std::jthread{run_acme_orders, (*security)->masters()};
   running_node running;
   running.shut_down
-    = [hosts, obstacles, masters, orders, security = std::move(*security),
+    = [obstacles, masters, orders, security = std::move(*security),
        stop = std::move(*started)]() mutable {
-        hosts->stop();
-        obstacles->stop();
         *orders = {};
         masters.reset();
         security.reset();
         stop();
+        obstacles.reset();
       };
   return running;
 }
