@@ -181,10 +181,15 @@ void task_checker::check_result(const Run& run) {
     time_.require(job.overlap() == Job::REPLACE && !run.has_backfill()
                     && run.succeeded() < run.count(),
                   run.id(), "is called killed without a cause");
+  auto is_given_up
+    = run.cause() == Run::LOST
+      || (run.cause() == Run::TIMEOUT
+          && std::ranges::count(run.attempts(), v1::TASK_UNREACHABLE,
+                                &Attempt::state)
+               > 0);
   if (run.state() == Run::FAILED)
-    time_.require(is_exhausted
-                    || (job.at_most_once() && run.cause() == Run::LOST),
-                  run.id(), "has failed with retries left");
+    time_.require(is_exhausted || (job.at_most_once() && is_given_up), run.id(),
+                  "has failed with retries left");
   if (run.state() == Run::FAILED && run.cause() == Run::LOST)
     time_.require(std::ranges::any_of(run.attempts(),
                                       [this](const Attempt& attempt) {
