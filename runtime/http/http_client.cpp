@@ -4,6 +4,7 @@
 
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/http/system_ca_file.hpp"
+#include "runtime/process/network_namespace.hpp"
 
 #include <curl/curl.h>
 
@@ -182,12 +183,9 @@ private:
       = static_cast<curl_transfer*>(context)->options_.network_namespace;
     curl_socket_t made = CURL_SOCKET_BAD;
     // A socket stays in the namespace of the thread that made it.
-    std::thread{[&] {
-      auto space = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-      if (::setns(space, CLONE_NEWNET) == 0)
-        made = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
-      ::close(space);
-    }}.join();
+    run_within(path, [&] {
+      made = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    });
     return made;
   }
 

@@ -3,6 +3,7 @@
 #include "runtime/isolation/group_namespaces.hpp"
 
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/network_namespace.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/process/user_namespace.hpp"
 
@@ -19,7 +20,6 @@
 #include <fcntl.h>
 #include <functional>
 #include <sched.h>
-#include <thread>
 
 namespace agora {
 
@@ -27,11 +27,9 @@ namespace {
 
 /// Runs `work` on a thread with new namespaces. Returns an errno.
 int in_new_namespaces(int flags, const std::function<bool()>& work) {
-  auto error = 0;
-  std::thread{[&] {
-    error = ::unshare(flags) == 0 && work() ? 0 : errno;
-  }}.join();
-  return error;
+  return run_changing_namespaces([&] {
+    return ::unshare(flags) == 0 && work();
+  });
 }
 
 bool keep_namespace(const std::filesystem::path& file) {

@@ -5,6 +5,7 @@
 #include "actors/agent/sandbox/mount_table.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/process/cgroup_files.hpp"
+#include "runtime/process/network_namespace.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <sys/mount.h>
@@ -12,7 +13,6 @@
 
 #include <fcntl.h>
 #include <sched.h>
-#include <thread>
 
 namespace agora {
 
@@ -34,14 +34,12 @@ void cover_for_task(const process_identity& task, const fs::path& directory) {
   // Its pid may be another process's by now.
   if (!is_alive(task, task.boot_id))
     return;
-  auto error = 0;
-  std::thread{[&] {
-    if (::unshare(CLONE_FS) != 0 || ::setns(space.get(), CLONE_NEWNS) != 0
-        || ::mount("tmpfs", directory.c_str(), "tmpfs", MS_NOSUID | MS_NODEV,
-                   "mode=755")
-             != 0)
-      error = errno;
-  }}.join();
+  auto error = run_changing_namespaces([&] {
+    return ::unshare(CLONE_FS) == 0 && ::setns(space.get(), CLONE_NEWNS) == 0
+           && ::mount("tmpfs", directory.c_str(), "tmpfs", MS_NOSUID | MS_NODEV,
+                      "mode=755")
+                == 0;
+  });
   if (error != 0 && error != ENOENT)
     logfmt::warn("disk not hidden from a task path={} pid={} reason={}",
                  directory.string(), task.pid,

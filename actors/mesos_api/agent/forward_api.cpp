@@ -4,22 +4,17 @@
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/process/host_sockets.hpp"
+#include "runtime/process/network_namespace.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <fcntl.h>
-#include <future>
 #include <sched.h>
 
 namespace agora::mesos {
 
 namespace {
 
-/// Moves its thread into the network namespace `space`, if there is one.
-result<owned_socket> connect_within(const std::filesystem::path& space,
-                                    uint16_t port) {
-  const unique_fd file{::open(space.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (!space.empty() && ::setns(file.get(), CLONE_NEWNET) != 0)
-    return fail(errc::conflict, "the task's network is gone");
+result<owned_socket> connect_to_own(uint16_t port) {
   std::vector<std::string> hosts{"127.0.0.1", "::1"};
   if (auto servers = list_sockets({{port, false}}, socket_selection::servers))
     for (const auto& one : *servers)
@@ -32,6 +27,19 @@ result<owned_socket> connect_within(const std::filesystem::path& space,
       return made;
   return fail(errc::conflict,
               "nothing listens on the task's port " + std::to_string(port));
+}
+
+/// @param space A network namespace; empty for the agent's.
+result<owned_socket> connect_within(const std::filesystem::path& space,
+                                    uint16_t port) {
+  if (space.empty())
+    return connect_to_own(port);
+  result<owned_socket> made
+    = fail(errc::conflict, "the task's network is gone");
+  run_within(space, [&] {
+    made = connect_to_own(port);
+  });
+  return made;
 }
 
 std::string connection_key(const exchange& asked) {
@@ -54,8 +62,7 @@ answer forward_api::open(const container_api& containers,
     return allowed ? answer{http_response{}} : allowed.error();
   const auto& group = allowed->network_group();
   auto space = group.empty() ? "" : group_directory(work_dir, group) / "net";
-  auto made
-    = std::async(std::launch::async, connect_within, space, *port).get();
+  auto made = connect_within(space, static_cast<uint16_t>(*port));
   if (!made)
     return made.error();
   auto socket = std::make_shared<forwarded_socket>(
