@@ -10,10 +10,9 @@
 #include "runtime/http/http_message.hpp"
 #include "runtime/http/runtime_route.hpp"
 #include "runtime/json/json_codec.hpp"
+#include "runtime/workers/await_jobs.hpp"
 
-#include <atomic>
 #include <set>
-#include <thread>
 
 namespace agora::doctor {
 
@@ -137,22 +136,15 @@ bool serves_runtime(const session::FrameworkSummary& framework) {
 std::vector<scheduler_answer> scheduler_survey::ask(
   const session::FrameworkList& all, const std::string& path,
   bool (*is_asked)(const session::FrameworkSummary&)) const {
-  constexpr size_t threads_limit = 8;
   std::vector<scheduler_answer> answers;
   for (const auto& one : all.frameworks())
     if (is_asked(one))
       answers.push_back({&one, fail(errc::unreachable, "it has no scheduler")});
-  std::atomic<size_t> next = 0;
-  auto work = [&] {
-    for (auto i = next++; i < answers.size(); i = next++)
-      // Another process may have the last address of one that is gone.
-      if (answers[i].framework->state() == "connected")
-        answers[i].body = get(*answers[i].framework, path);
-  };
-  std::vector<std::jthread> threads;
-  while (threads.size() < std::min(threads_limit, answers.size()))
-    threads.emplace_back(work);
-  threads.clear();
+  await_jobs("scheduler survey", answers.size(), [&](size_t i) {
+    // Another process may have the last address of one that is gone.
+    if (answers[i].framework->state() == "connected")
+      answers[i].body = get(*answers[i].framework, path);
+  });
   return answers;
 }
 

@@ -18,6 +18,7 @@ agora_library(actors/web ACTORS
           forwarder.cpp
           history_route.cpp
           images/image_keeper.cpp
+          images/image_upkeep.cpp
           images/image_routes.cpp
           leader_routes.cpp
           planning_access.cpp

@@ -12,11 +12,11 @@
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/project_access.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <fstream>
-#include <list>
 #include <mutex>
-#include <thread>
+#include <set>
 
 namespace agora::web {
 
@@ -108,7 +108,9 @@ http_response run_up(const planning::ProjectUpload& wish,
           std::move(text)};
 }
 
-/// Runs each upload on a thread of its own, which goes on if its client leaves.
+constexpr size_t uploads_limit = 8;
+
+/// Runs each upload as a job, which goes on if its client leaves.
 class upload_runner {
 public:
   upload_runner(master_handles node, fs::path directory)
@@ -121,44 +123,38 @@ public:
   }
 
   answer serve(const exchange& asked) {
-    constexpr size_t uploads_limit = 8;
-    constexpr ptrdiff_t limit_of_owner = 4;
+    constexpr size_t limit_of_owner = 4;
     auto wish = read_upload_request(asked);
     auto variables = wish ? tool_variables(node_, asked) : wish.error();
     if (!variables)
       return coded_error(variables.error());
     auto owner = share_owner(asked.who().get()) + project_of(asked.who()).group;
     const std::lock_guard guard{mutex_};
-    uploads_.remove_if([](const upload& one) {
-      return one.has_ended.load();
-    });
-    if (uploads_.size() >= uploads_limit
-        || std::ranges::count(uploads_, owner, &upload::owner)
-             >= limit_of_owner)
-      return coded_error(fail(errc::limit_reached,
-                              "too many uploads are running on this master"));
-    auto& own = uploads_.emplace_back();
-    own.owner = std::move(owner);
-    own.thread = std::jthread{[&own, asked, wish = std::move(*wish),
-                               variables = std::move(*variables),
-                               place = directory_ / std::to_string(++count_)](
-                                const std::stop_token& stop) mutable {
+    auto job = [this, owner, asked, wish = std::move(*wish),
+                variables = std::move(*variables),
+                place = directory_ / std::to_string(++count_),
+                stop = lane_.stop_token()]() mutable {
       auto bad = receive_upload(asked, place / tool_directory, wish);
       auto response = bad ? coded_error(bad)
                           : run_up(wish, place, std::move(variables), stop);
       remove_upload(place);
-      own.has_ended = true;
+      end_upload(owner);
       asked.reply->send(std::move(response));
-    }};
+    };
+    if (owners_.size() >= uploads_limit
+        || owners_.count(owner) >= limit_of_owner
+        || !lane_.post(std::move(job)))
+      return coded_error(fail(errc::limit_reached,
+                              "too many uploads are running on this master"));
+    owners_.insert(std::move(owner));
     return mesos::answered();
   }
 
 private:
-  struct upload {
-    std::string owner;
-    std::atomic<bool> has_ended = false;
-    std::jthread thread;
-  };
+  void end_upload(const std::string& owner) {
+    const std::lock_guard guard{mutex_};
+    owners_.extract(owner);
+  }
 
   /// An archive may have directories that their owner cannot write.
   static void remove_upload(const fs::path& place) {
@@ -173,7 +169,10 @@ private:
   fs::path directory_;
   std::mutex mutex_;
   uint64_t count_ = 0;
-  std::list<upload> uploads_;
+  /// Of the running uploads.
+  std::multiset<std::string> owners_;
+  /// Last: its jobs use the others.
+  job_lane lane_{"uploads", {.threads = uploads_limit, .grace = {}}};
 };
 
 } // namespace

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 agora_library(runtime/workers
-  SOURCES activity.cpp actor_meter.cpp job_lane.cpp run_job.cpp
-          worker_scheduler.cpp
+  SOURCES activity.cpp actor_meter.cpp await_jobs.cpp job_lane.cpp
+          run_job.cpp worker_scheduler.cpp
   DEPENDS agora::runtime_base CAF::core)
 
 # Apart, so that a program without an HTTP API links none of these messages.

@@ -331,7 +331,7 @@ result<running_node> start(const master_node_settings& settings,
     web::add_web_api(routes, own, leader, AGORA_VERSION, web_ui_files());
     web::add_upload_route(routes, own, std::filesystem::absolute(work_dir / "uploads"));
     auto keeper = keep_images(images, work_dir, authority, routes, own);
-    return std::make_shared<std::pair<std::shared_ptr<void>, owned_actor>>(
+    return std::make_shared<std::pair<owned_actor, owned_actor>>(
       std::move(keeper),
       notify::spawn_notifier(*own.system,
                              {own.master, guard != nullptr,

@@ -11,10 +11,11 @@
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/process/posix_launcher.hpp"
 #include "runtime/process/shim/descriptor_message.hpp"
+#include "runtime/workers/await_jobs.hpp"
 
+#include <atomic>
 #include <csignal>
 #include <fcntl.h>
-#include <future>
 
 namespace agora {
 
@@ -50,14 +51,20 @@ status run_rsync(const char* command, host_program what,
       return fail(errc::shutting_down, "given up");
     return stream.watch ? stream.watch(0) : status{};
   };
-  auto ended = std::async(std::launch::async, [&] {
-    auto output = run_host_program(what);
-    theirs.reset();
-    return output ? status{} : output.error();
-  });
-  auto err = relay(ours.get());
-  is_given_up = static_cast<bool>(err);
-  return err ? err : ended.get();
+  status ended;
+  status relayed;
+  await_jobs(
+    "rsync", 1,
+    [&](size_t) {
+      if (auto output = run_host_program(what); !output)
+        ended = output.error();
+      theirs.reset();
+    },
+    [&] {
+      relayed = relay(ours.get());
+      is_given_up = static_cast<bool>(relayed);
+    });
+  return relayed ? relayed : ended;
 }
 
 status serve_files(raw_stream& stream, const std::filesystem::path& directory) {

@@ -7,10 +7,9 @@
 #include "actors/scheduler_survey/scheduler_survey.hpp"
 #include "runtime/contract/traffic_counts.hpp"
 #include "runtime/messaging/address.hpp"
+#include "runtime/workers/await_jobs.hpp"
 
 #include <algorithm>
-#include <atomic>
-#include <thread>
 
 namespace agora::planning {
 
@@ -40,22 +39,17 @@ result<drill::Workload> read_workload(const cluster_access& cluster,
 /// @param meanwhile Runs on this thread.
 void read_workloads(const cluster_access& cluster, DrillInput& into,
                     const std::function<void()>& meanwhile = {}) {
-  constexpr size_t threads_limit = 8;
   std::vector<const session::FrameworkSummary*> owners;
   for (const auto& one : into.frameworks().frameworks())
     if (doctor::has_apps(one))
       owners.push_back(&one);
   std::vector<result<drill::Workload>> read(owners.size(), drill::Workload{});
-  std::atomic<size_t> next = 0;
-  std::vector<std::jthread> threads;
-  while (threads.size() < std::min(threads_limit, owners.size()))
-    threads.emplace_back([&] {
-      for (auto i = next++; i < owners.size(); i = next++)
-        read[i] = read_workload(cluster, *owners[i]);
-    });
-  if (meanwhile)
-    meanwhile();
-  threads.clear();
+  await_jobs(
+    "drill survey", owners.size(),
+    [&](size_t i) {
+      read[i] = read_workload(cluster, *owners[i]);
+    },
+    meanwhile);
   for (size_t i = 0; i < owners.size(); ++i)
     if (read[i])
       (*into.mutable_workloads())[owners[i]->info().id().value()]

@@ -3,9 +3,9 @@
 #include "actors/web/images/image_keeper.hpp"
 
 #include "runtime/base/logfmt.hpp"
-#include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/workers/await_jobs.hpp"
 
 namespace agora::web {
 
@@ -15,7 +15,6 @@ namespace {
 constexpr std::chrono::seconds transfer_wait{5};
 constexpr std::chrono::seconds transfer_silence{15};
 constexpr std::chrono::hours copy_timeout{1};
-constexpr std::chrono::seconds repair_interval{15};
 constexpr size_t space_transfers_limit = 8;
 constexpr size_t all_transfers_limit = 64;
 
@@ -86,11 +85,18 @@ image_keeper::await_transfer(const std::string& space, const std::string& id,
   };
   auto found = std::ranges::find_if(transfers_, is_it);
   if (found == transfers_.end()) {
+    auto task
+      = std::make_shared<std::packaged_task<result<size_t>()>>(std::move(work));
+    auto outcome = task->get_future().share();
     if (transfers_.size() >= all_transfers_limit
-        || transfers_.count(space) >= space_transfers_limit)
+        || transfers_.count(space) >= space_transfers_limit
+        || !lane_.post(
+          [task] {
+            (*task)();
+          },
+          {.resource = space + ' ' + id}))
       return fail(errc::limit_reached, "too many images are being stored");
-    found = transfers_.insert(
-      {space, {id, {std::async(std::launch::async, std::move(work)), now}}});
+    found = transfers_.insert({space, {id, {std::move(outcome), now}}});
   }
   found->second.second.asked_at = now;
   auto outcome = found->second.second.outcome;
@@ -131,15 +137,15 @@ result<size_t> image_keeper::spread(const images::image_id& image,
   const json_value request
     = json_object{{"space", image.space}, {"name", image.name}, {"key", key}};
   std::atomic<bool> is_copied = false;
-  std::vector<std::future<status>> answers;
-  for (const auto& peer : peers())
-    answers.push_back(std::async(std::launch::async, [&, peer] {
-      return have_copied(peer, request, is_copied);
-    }));
+  auto others = peers();
+  std::vector<status> answers(others.size());
+  await_jobs("image copies", others.size(), [&](size_t i) {
+    answers[i] = have_copied(others[i], request, is_copied);
+  });
   size_t copies = 1;
   status refusal;
-  for (auto& one : answers)
-    if (auto failed = one.get(); !failed)
+  for (const auto& failed : answers)
+    if (!failed)
       ++copies;
     else if (code_of(failed) != errc::unreachable || stop_.stop_requested())
       refusal = failed;
@@ -230,27 +236,23 @@ void image_keeper::repair() {
                  text_of(last));
 }
 
-void image_keeper::run(const std::stop_token& stop) {
-  using clock = std::chrono::steady_clock;
+status image_keeper::collect(const std::stop_token& stop) {
+  if (store_.bytes() == 0)
+    return fail(errc::not_found, "there is no image");
+  auto named = seams_.named(stop);
+  if (!named)
+    return named.error();
+  if (auto count = store_.collect(*named); count > 0)
+    logfmt::info("unused images removed count={}", count);
+  return {};
+}
+
+void image_keeper::mend(const std::stop_token& stop) {
   const std::stop_callback at_stop{stop, [this] {
                                      stop_.request_stop();
                                    }};
-  // So a named image is always young enough to be copied.
-  const auto interval
-    = std::chrono::milliseconds{store_.settings().lifetime} / 4;
-  auto due = clock::now();
-  while (sleep_unless_stopped(
-    stop, std::min<std::chrono::milliseconds>(repair_interval, interval))) {
-    if (clock::now() >= due && store_.bytes() > 0) {
-      if (auto named = seams_.named(stop)) {
-        due = clock::now() + interval;
-        if (auto count = store_.collect(*named); count > 0)
-          logfmt::info("unused images removed count={}", count);
-      }
-    }
-    check_served();
-    repair();
-  }
+  check_served();
+  repair();
 }
 
 void image_keeper::add_metrics(std::map<std::string, double>& all) {

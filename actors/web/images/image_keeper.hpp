@@ -4,6 +4,7 @@
 
 #include "actors/web/master_routes.hpp"
 #include "runtime/images/image_store.hpp"
+#include "runtime/workers/job_lane.hpp"
 
 #include <future>
 #include <stop_token>
@@ -52,8 +53,13 @@ public:
   /// but only turns to another master.
   void note_served(const images::image_id& blob);
 
-  /// The body of its thread, which repairs and collects.
-  void run(const std::stop_token& stop);
+  /// Renews the images that the state names, and removes the expired ones.
+  /// @returns why it has done nothing.
+  status collect(const std::stop_token& stop);
+
+  /// Replaces damaged layers, and copies the images that only others have. A
+  /// stop ends the keeper's transfers too.
+  void mend(const std::stop_token& stop);
 
   void add_metrics(std::map<std::string, double>& all);
 
@@ -87,9 +93,10 @@ private:
   std::mutex mutex_;
   /// The spaces and names of the blobs to check. Each has a file.
   std::set<std::pair<std::string, std::string>> served_;
-  /// By space, with the work's id. It comes last, since its threads use the
-  /// rest.
+  /// By space, with the work's id.
   std::multimap<std::string, std::pair<std::string, transfer>> transfers_;
+  /// Last: its jobs use the rest.
+  job_lane lane_{"image transfers", {.grace = {}}};
 };
 
 } // namespace agora::web

@@ -10,6 +10,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/process/process_identity.hpp"
 #include "runtime/process/unique_fd.hpp"
+#include "runtime/workers/job_lane.hpp"
 #include "tools/agorad/child.hpp"
 #include "tools/agorad/restart_policy.hpp"
 
@@ -18,7 +19,6 @@
 
 #include <csignal>
 #include <fstream>
-#include <thread>
 
 namespace agora {
 
@@ -132,13 +132,13 @@ private:
   void watch_daemon() {
     if (!wake_ || daemon_.pid <= 0)
       return;
-    unique_fd process{
-      static_cast<int>(::syscall(SYS_pidfd_open, daemon_.pid, 0))};
-    watcher_ = std::jthread{[process = std::move(process),
-                             wake = wake_](const std::stop_token& stop) {
-      if (await_readable(process.get(), stop))
+    auto process = std::make_shared<unique_fd>(
+      static_cast<int>(::syscall(SYS_pidfd_open, daemon_.pid, 0)));
+    watcher_.cancel();
+    watcher_.post([process, wake = wake_, stop = watcher_.stop_token()] {
+      if (await_readable(process->get(), stop))
         wake();
-    }};
+    });
   }
 
   std::string name() const {
@@ -184,7 +184,7 @@ private:
   steady_clock::time_point start_at_;
   std::string last_log_line_;
   std::function<void()> wake_;
-  std::jthread watcher_;
+  job_lane watcher_{"proxy watch", {.grace = {}}};
 };
 
 } // namespace

@@ -5,6 +5,7 @@
 #include "actors/backups/backup_actor.hpp"
 #include "actors/master/access/cluster_authority.hpp"
 #include "actors/web/images/image_routes.hpp"
+#include "actors/web/images/image_upkeep.hpp"
 #include "runtime/contract/built_images.hpp"
 #include "runtime/node/command_line.hpp"
 #include "runtime/workers/await_answer.hpp"
@@ -61,11 +62,10 @@ void add_kept_images_options(command& cmd, kept_images_flags& flags) {
              "at least 1s");
 }
 
-std::shared_ptr<void>
-keep_images(const kept_images_flags& flags,
-            const std::filesystem::path& work_dir,
-            const std::shared_ptr<cluster_authority>& authority,
-            mesos::router& routes, mesos::master_handles& node) {
+owned_actor keep_images(const kept_images_flags& flags,
+                        const std::filesystem::path& work_dir,
+                        const std::shared_ptr<cluster_authority>& authority,
+                        mesos::router& routes, mesos::master_handles& node) {
   web::keeper_seams seams{[authority] {
                             return authority
                                      ? image_ticket_of_master(*authority)
@@ -77,9 +77,7 @@ keep_images(const kept_images_flags& flags,
     images::store_settings{flags.space.bytes, flags.lifetime},
     std::move(seams));
   web::add_image_routes(routes, node, keeper);
-  return std::make_shared<std::jthread>([keeper](const std::stop_token& stop) {
-    keeper->run(stop);
-  });
+  return web::spawn_image_upkeep(*node.system, keeper);
 }
 
 } // namespace agora

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/node/setting_values.hpp"
+#include "runtime/workers/owned_actor.hpp"
 
 #include <chrono>
 #include <filesystem>
@@ -25,13 +26,11 @@ struct kept_images_flags {
 
 void add_kept_images_options(command& cmd, kept_images_flags& flags);
 
-/// Gives a master its store of images, with the routes and the thread.
+/// Gives a master its store of images, with the routes and the actor.
 /// @param authority Null without security.
-/// @returns the thread, which must end before the actor system.
-std::shared_ptr<void>
-keep_images(const kept_images_flags& flags,
-            const std::filesystem::path& work_dir,
-            const std::shared_ptr<cluster_authority>& authority,
-            mesos::router& routes, mesos::master_handles& node);
+owned_actor keep_images(const kept_images_flags& flags,
+                        const std::filesystem::path& work_dir,
+                        const std::shared_ptr<cluster_authority>& authority,
+                        mesos::router& routes, mesos::master_handles& node);
 
 } // namespace agora
