@@ -20,7 +20,7 @@ RULES = {"restart": "on-failure", "maxRestarts": 2, "discardVolumes": True,
          "afterStart": ["/db"], "rollsUntilWritten": True}
 MOUNT = {"shared": "/conf", "containerPath": "/conf", "mode": "RW",
          "subPath": "file", "noCopy": True, "copy": "files"}
-TASK = {"image": "oci:/none", "dockerRules": True}
+TASK = {"image": "oci:/none", "network": "host", "dockerRules": True}
 SITE = [{**TASK, "kind": "job", "id": "/report"},
         {**TASK, "id": "/db", "instances": 0},
         {**TASK, "id": "/web", "instances": 0, "dockerRules": RULES,
