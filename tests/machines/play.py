@@ -30,10 +30,11 @@ from network_case import cluster_network
 from pipeline_cases import backfill, python
 from postgres_case import (postgres, postgres_async, postgres_changes,
                            postgres_restored, start_idle)
-from production import Production, PublicProduction
+from production import Production
 from rebalance_case import rebalance
 from release_case import releases
-from safe_defaults_case import (safe_defaults, safe_defaults_upgraded,
+from safe_defaults_case import (RentedCluster, safe_defaults,
+                                safe_defaults_upgraded,
                                 start_previous_with_init)
 from ship_case import ship
 from sleep_case import sleep
@@ -128,7 +129,7 @@ def parse_options():
 def play_inside(directory, options):
     """Plays the case that `directory` is named after."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    kind = PublicProduction if directory.name in PUBLIC else Production
+    kind = RentedCluster if directory.name in PUBLIC else Production
     cluster = kind(directory, directory.with_name("current"), options)
     problems = []
     try:

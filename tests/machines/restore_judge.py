@@ -53,6 +53,19 @@ def count_transactions(cluster: Production) -> int:
     return int(query(cluster, "select count(*) from pgbench_history"))
 
 
+def start_pgbench(cluster: Production) -> subprocess.Popen[str]:
+    """A checkpoint during a copy breaks it, unless the copy is of one moment.
+
+    Reading a real database outlasts a checkpoint. This one is read within a
+    second, so one in ten of the commands is a checkpoint.
+    """
+    run_client(cluster, "pgbench", "-iqs2")
+    script = cluster.directory / "checkpoint.sql"
+    script.write_text("checkpoint")
+    return start_client(cluster, "pgbench", "-nc2", "-T36000",
+                        "--builtin=tpcb-like@9", f"--file={script}@1")
+
+
 def back_up(cluster: Production, previous: int) -> Backup:
     least = until("pgbench commits", lambda: (
         count := count_transactions(cluster)) > previous and count)
@@ -78,8 +91,7 @@ def judge_restores(cluster: Production) -> tuple[str, list[str]]:
     backups, faults = [], []
     # All machines share the cores, which pgbench fills.
     with cluster.allowing(SLOW):
-        run_client(cluster, "pgbench", "-iqs2")
-        bench = start_client(cluster, "pgbench", "-nc2", "-T36000")
+        bench = start_pgbench(cluster)
         try:
             for number in range(cluster.options.backups):
                 try:
@@ -96,6 +108,6 @@ def judge_restores(cluster: Production) -> tuple[str, list[str]]:
             try:
                 check_restore(cluster, backup)
             except AssertionError as error:
-                faults.append(f"backup {backup.id}: {error}")
+                faults.append(f"backup {backup.id[:8]}: {error}")
     return (f"restored {len(backups)} backups, made during {committed} "
             "transactions"), faults

@@ -9,19 +9,32 @@ import contextlib
 import http.client
 import logging
 import subprocess
+from typing import Any
 
 from exposure_judges import judge_links, judge_ports
 from host import until
 from lifecycle_cases import (findings, install_previous_release,
                              upgrade_machines)
 from marked_shop import open_shop
-from production import Production
+from production import Production, PublicProduction
 from restore_judge import judge_restores
 from viewer_judge import judge_viewer
 
 JUDGES = {"ports": judge_ports, "links": judge_links, "viewer": judge_viewer,
           "backups": judge_restores}
 SHOWN_FAULTS = 6
+
+
+class RentedCluster(PublicProduction):
+    """The operator works on the first server, as through SSH.
+
+    On 0.24, no other computer reaches a tenant's scheduler.
+    """
+
+    def tool(self, *arguments: Any,
+             **options: Any) -> subprocess.CompletedProcess[str]:
+        with self.masters[0].entered():
+            return super().tool(*arguments, **options)
 
 
 def judge_all(cluster: Production) -> None:

@@ -34,7 +34,7 @@ class Request(NamedTuple):
 
 
 class Reader:
-    """It keeps its connections, because there are thousands of requests."""
+    """It keeps its last connection, because there are thousands of requests."""
 
     def __init__(self, cluster: Production, token: str) -> None:
         self._trust = ssl.create_default_context(
@@ -42,29 +42,34 @@ class Reader:
         secret = (cluster.directory / f"{token}.token").read_text().strip()
         self._headers = {"Authorization": f"Bearer {secret}",
                          "Content-Type": "application/json"}
-        self._links: dict[str, http.client.HTTPSConnection] = {}
+        self._kept: dict[str, http.client.HTTPSConnection] = {}
 
-    def open(self, request: Request,
-             accept: str = "*/*") -> http.client.HTTPResponse:
-        """The caller owns the connection, as a stream needs."""
-        link = self._links.pop(request.server, None)
-        self._link = link or http.client.HTTPSConnection(
-            request.server, timeout=60, context=self._trust)
-        self._link.request(
+    def _connect(self, server: str) -> http.client.HTTPSConnection:
+        return http.client.HTTPSConnection(server, timeout=60,
+                                           context=self._trust)
+
+    def _send(self, link: http.client.HTTPSConnection, request: Request,
+              accept: str) -> http.client.HTTPResponse:
+        link.request(
             "POST" if request.call else "GET", request.path,
             json.dumps({"type": request.call}) if request.call else None,
             {**self._headers, "Accept": accept})
-        return self._link.getresponse()
+        return link.getresponse()
+
+    def subscribe(self, request: Request) -> http.client.HTTPResponse:
+        return self._send(
+            self._connect(request.server), request,
+            "application/json" if request.call else "text/event-stream")
 
     def read(self, request: Request) -> tuple[int, str]:
         """It does not wait for a stream's end."""
-        response = self.open(request)
+        link = self._kept.get(request.server) or self._connect(request.server)
+        self._kept = {request.server: link}
+        response = self._send(link, request, "*/*")
         if "event-stream" in response.getheader("Content-Type", ""):
-            self._link.close()
+            link.close()
             return response.status, ""
-        text = response.read().decode(errors="replace")
-        self._links[request.server] = self._link
-        return response.status, text
+        return response.status, response.read().decode(errors="replace")
 
     def text(self, server: str, path: str) -> str:
         status, text = self.read(Request(server, path))
@@ -147,9 +152,8 @@ def events(cluster: Production, readers: list[Reader], master: str,
             Request(master, "/services/v2/events"): "last-app",
             Request(root, "/agora/job-events?embed=agora"): "last-job",
             Request(master, "/api/v1", "SUBSCRIBE"): "last-job"}
-    streams = [{request: reader.open(
-        request, "application/json" if request.call else "text/event-stream")
-        for request in ends} for reader in readers]
+    streams = [{request: reader.subscribe(request) for request in ends}
+               for reader in readers]
     cluster.agora("app", "restart", "/store/web", "--wait")
     cluster.agora("job", "run", "/store/report", "--wait")
     (cluster.directory / "last.json").write_text(json.dumps([
@@ -173,13 +177,11 @@ def judge_viewer(cluster: Production) -> tuple[str, list[str]]:
     master = f"{cluster.leader().address}:5050"
     root = f"{cluster.active_scheduler().address}:8080"
     shown, hidden, answered = {}, {}, 0
-    for request in dict.fromkeys(all_requests(cluster, admin, master, root)):
+    for request in sorted(set(all_requests(cluster, admin, master, root))):
         shown[request] = admin.read(request)[1]
         status, hidden[request] = viewer.read(request)
         answered += status == 200
         logging.info("%s %s %s", status, request, marks_in(shown[request]))
-    requests = len(hidden)
-    admin, viewer = Reader(cluster, "admin"), Reader(cluster, "viewer")
     told_admin, told_viewer = events(cluster, [admin, viewer], master, root)
     assert marks_in("".join(told_admin.values())), "no event has a value"
     missed = MARKS - marks_in("".join(shown.values()))
@@ -189,6 +191,6 @@ def judge_viewer(cluster: Production) -> tuple[str, list[str]]:
     faults = [f"{request.path} {request.call} has {', '.join(sorted(marks))}"
               for request, text in (*hidden.items(), *told_viewer.items())
               if (marks := marks_in(text))]
-    return (f"searched {requests} answers ({answered} with status 200) and "
+    return (f"searched {len(hidden)} answers ({answered} with status 200) and "
             f"{len(told_viewer)} streams; an administrator finds values in "
             f"{with_marks}"), faults
