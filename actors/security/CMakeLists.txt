@@ -8,6 +8,6 @@ agora_library(actors/security ACTORS
 target_compile_options(agora_actors_security PRIVATE ${AGORA_COLD_CODE})
 
 agora_library(actors/security_https ACTORS
-  SOURCES https_poll.cpp
+  SOURCES https_poll.cpp order_actor.cpp
   DEPENDS agora::actors_security agora::https_proto)
 target_compile_options(agora_actors_security_https PRIVATE ${AGORA_COLD_CODE})

@@ -13,6 +13,9 @@
 
 namespace agora {
 class master_link;
+namespace session {
+class ToolResponse; // NOLINT(readability-identifier-naming): protoc names it.
+} // namespace session
 } // namespace agora
 
 namespace agora::https {
@@ -36,6 +39,35 @@ private:
   std::weak_ptr<master_link> link_;
 };
 
+/// Unique, and lower for an older process.
+std::string make_poller_name();
+
+/// When to ask the leader about certificates again.
+class poll_pace {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// No poller asks more often.
+  static constexpr std::chrono::milliseconds shortest{200};
+
+  time_point due_at() const {
+    return due_;
+  }
+
+  /// Makes the next request due at once, unless the last has failed.
+  void hurry();
+
+  /// Logs a new failure.
+  /// @returns the response, if the answer has one.
+  std::optional<Response> take(const result<session::ToolResponse>& answer,
+                               time_point now);
+
+private:
+  time_point due_;
+  std::string last_error_;
+  bool is_enabled_ = false;
+};
+
 /// Polls the leader about certificates, with one request at a time.
 class leader_poll {
 public:
@@ -48,10 +80,10 @@ public:
   /// When step() may have something to do.
   std::chrono::steady_clock::time_point next_step() const;
 
-  /// Makes the next request due at once, unless the last has failed.
-  void hurry();
+  void hurry() {
+    pace_.hurry();
+  }
 
-  /// Unique, and lower for an older process.
   const std::string& name() const {
     return name_;
   }
@@ -62,9 +94,7 @@ private:
   std::shared_ptr<const link_slot> masters_;
   std::string name_;
   std::shared_ptr<exchange> open_;
-  std::chrono::steady_clock::time_point due_;
-  std::string last_error_;
-  bool is_enabled_ = false;
+  poll_pace pace_;
 };
 
 } // namespace agora::https

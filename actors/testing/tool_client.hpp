@@ -60,6 +60,10 @@ public:
     });
   }
 
+  const tool_session_actor& actor() const {
+    return session_;
+  }
+
   bool is_idle() const {
     return open_ == 0;
   }

@@ -40,10 +40,11 @@ agora_program(service_simulation ACTORS
           services/serving/simulated_discovery.cpp
           services/serving/load_checker.cpp
           background/background_run.cpp background/backup_checker.cpp
-          background/channel_checker.cpp
+          background/certificate_run.cpp background/channel_checker.cpp
   DEPENDS agora::actors_discovery_decisions agora::actors_frameworks_service
           agora::actors_frameworks_job agora::actors_planning
           agora::actors_backups agora::actors_notifier
+          agora::actors_security_https
           agora::tests_simulation)
 foreach(cold agora_tests_simulation cluster_simulation history_simulation
              service_simulation)
@@ -95,8 +96,10 @@ add_test(NAME service_simulation.primary
   COMMAND service_simulation --profile primary --seeds 1-5)
 add_test(NAME service_simulation.background
   COMMAND service_simulation --profile background --seeds 1-5)
+add_test(NAME service_simulation.certificates
+  COMMAND service_simulation --profile certificates --seeds 1-3)
 set_tests_properties(service_simulation.before service_simulation.moves
-  service_simulation.background
+  service_simulation.background service_simulation.certificates
   service_simulation.primary service_simulation.projects PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME service_simulation.drill

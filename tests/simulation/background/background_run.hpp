@@ -10,4 +10,8 @@ namespace agora::simulation {
 /// receivers and repositories.
 seeds::seed_result run_background(const seeds::seed_order& order);
 
+/// The leader's and the roots' parts of automatic HTTPS, through failovers at
+/// the time of a renewal.
+seeds::seed_result run_certificates(const seeds::seed_order& order);
+
 } // namespace agora::simulation

@@ -120,6 +120,8 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
     return run_tenants(order);
   if (order.profile == "background")
     return run_background(order);
+  if (order.profile == "certificates")
+    return run_certificates(order);
   if (order.profile == "before")
     return run_before(order);
   if (order.profile == "projects")
@@ -209,7 +211,8 @@ int main(int argc, char** argv) {
     "service_simulation",
     "Runs the service framework on virtual time, with faults, and checks it.",
     {"calm", "faults", "chaos", "tenants", "before", "projects", "serving",
-     "networks", "releases", "drill", "moves", "primary", "background"},
+     "networks", "releases", "drill", "moves", "primary", "background",
+     "certificates"},
     agora::simulation::run_services}
     .execute(argc, argv);
 }

@@ -2,8 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agorad/services/acme_orders.hpp"
 
-#include "actors/security/https_poll.hpp"
-#include "runtime/base/logfmt.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/security/private_file.hpp"
@@ -17,7 +15,6 @@
 #include <algorithm>
 #include <csignal>
 #include <fcntl.h>
-#include <list>
 
 namespace agora {
 
@@ -55,8 +52,6 @@ public:
   lego_run(const https::Settings& settings, const https::Order& order)
     : settings_(settings) {
     *outcome_.mutable_order() = order;
-    logfmt::info("app certificate ordered host={} attempt={}", order.host(),
-                 order.attempts());
     if (auto bad = start())
       outcome_.set_error(text_of(bad));
   }
@@ -68,43 +63,27 @@ public:
     clean_up();
   }
 
-  bool is_for(const https::Order& order) const {
-    return order.host() == outcome_.order().host()
-           && order.started_ns() == outcome_.order().started_ns();
+  /// Blocks until it has ended, or until `stop`.
+  https::Work::Result await(const std::stop_token& stop) {
+    while (pid_ != 0 && sleep_unless_stopped(stop, acme_tick))
+      reap();
+    return outcome_;
   }
 
-  /// Null while it runs.
-  const https::Work::Result* outcome() const {
-    return pid_ == 0 ? &outcome_ : nullptr;
-  }
-
-  /// @returns whether it has ended since the last call.
-  bool reap() {
-    if (pid_ == 0)
-      return false;
+private:
+  void reap() {
     if (int how = 0; ::waitpid(pid_, &how, WNOHANG) != 0) {
       pid_ = 0;
       if (auto next = next_lego_step(step_, how == 0); !next)
         read_outcome(how);
       else if (auto bad = start_step(*next))
         outcome_.set_error(text_of(bad));
-      else
-        return false;
     } else if (std::chrono::steady_clock::now() > deadline_) {
       outcome_.set_error("the CA or the DNS hook has not finished in time");
-    } else {
-      return false;
+      clean_up();
     }
-    clean_up();
-    if (outcome_.has_pem())
-      logfmt::info("app certificate issued host={}", outcome_.order().host());
-    else
-      logfmt::warn("app certificate not issued host={} reason=\"{}\"",
-                   outcome_.order().host(), outcome_.error());
-    return true;
   }
 
-private:
   status start() {
     auto program = find_program("lego");
     if (!program)
@@ -174,59 +153,20 @@ private:
   std::chrono::steady_clock::time_point deadline_;
 };
 
-https::Request make_work(const std::string& process,
-                         const std::list<lego_run>& runs) {
-  https::Request request;
-  auto& work = *request.mutable_work();
-  work.set_process(process);
-  if (!find_program("lego"))
-    work.set_problem("lego is not installed where the root's schedulers run");
-  for (const auto& run : runs)
-    if (const auto* outcome = run.outcome())
-      *work.add_results() = *outcome;
-  return request;
-}
-
-void follow_orders(const https::Response& response, std::list<lego_run>& runs) {
-  std::list<lego_run> listed;
-  for (const auto& order : response.orders()) {
-    auto found = std::ranges::find_if(runs, [&](const lego_run& run) {
-      return run.is_for(order);
-    });
-    if (found == runs.end())
-      listed.emplace_back(response.settings(), order);
-    else
-      listed.splice(listed.end(), runs, found);
-  }
-  runs.swap(listed);
-}
-
 } // namespace
 
-void run_acme_orders(const std::stop_token& stop,
-                     const std::shared_ptr<master_link>& masters) {
-  auto slot = std::make_shared<https::link_slot>();
-  slot->set(masters);
-  https::leader_poll leader{slot};
-  std::list<lego_run> runs;
-  auto sweep_at = std::chrono::steady_clock::now();
-  do {
-    if (auto now = std::chrono::steady_clock::now(); now >= sweep_at) {
-      sweep_at = now + http_order_timeout;
-      remove_abandoned_orders();
-    }
-    for (auto& run : runs)
-      if (run.reap())
-        leader.hurry();
-    auto response = leader.step([&] {
-      return make_work(leader.name(), runs);
-    });
-    if (response)
-      follow_orders(*response, runs);
-  } while (sleep_unless_stopped(
-    stop, runs.empty() ? std::chrono::ceil<std::chrono::milliseconds>(
-            leader.next_step() - std::chrono::steady_clock::now())
-                       : acme_tick));
+https::order_options lego_orders(masters_actor masters) {
+  return {std::move(masters),
+          [](const https::Settings& settings, const https::Order& order,
+             const std::stop_token& stop) {
+            return lego_run{settings, order}.await(stop);
+          },
+          [] {
+            return find_program("lego")
+                     ? ""
+                     : "lego is not installed where the root's schedulers run";
+          },
+          remove_abandoned_orders};
 }
 
 } // namespace agora

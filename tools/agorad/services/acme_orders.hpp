@@ -2,17 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <memory>
-#include <stop_token>
+#include "actors/security/order_actor.hpp"
 
 namespace agora {
 
-class master_link;
-
-/// The root's part of automatic HTTPS: runs lego for each order that the leader
-/// gives this process, and reports the result. It keeps no state of its own,
-/// and blocks until `stop`.
-void run_acme_orders(const std::stop_token& stop,
-                     const std::shared_ptr<master_link>& masters);
+/// Those of a real root, whose orders run lego.
+https::order_options lego_orders(masters_actor masters);
 
 } // namespace agora

@@ -176,14 +176,15 @@ result<running_node> start_services(services_node_settings settings,
   logfmt::info("services up listen={} name={}",
                to_string(node_address{listen.host, listener->port}),
                settings.name);
-  auto orders = std::make_shared<std::jthread>();
+  owned_actor orders;
   if (settings.is_root && *security)
-    *orders = std::jthread{run_acme_orders, (*security)->masters()};
+    orders = https::spawn_orders(system,
+                                 lego_orders((*security)->masters()->actor()));
   running_node running;
   running.shut_down
     = [obstacles, masters, orders, security = std::move(*security),
        stop = std::move(*started)]() mutable {
-        *orders = {};
+        orders.reset();
         masters.reset();
         security.reset();
         stop();
