@@ -198,7 +198,7 @@ class Definitions(DefinitionTest):
                 ("volume: {data: 1}", "did you mean volumes?"),
                 ("container: {volume: []}", "did you mean volumes?"),
                 ("backups: {to: r}", "did you mean backup?"),
-                ("https: {paths: {/: {allow: [10.0.0.1]}}}", "mean http?"),
+                ("https: {httpsOnly: true}", "did you mean http?"),
                 ("allow: [/web]", "network: cluster"),
                 ("schedule: '@daily'", "looks like a job"),
                 (f"volumes: {{a: 1, b: 1}}\n{dump}}}", "dumpSuffices")]:
