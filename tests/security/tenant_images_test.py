@@ -129,3 +129,22 @@ class TenantImagesTest(TwoTenantsTest):
         self.assertIn(
             "<0 1001 /app/a /shared/*>", output("mapped", "--user-namespace")
         )
+
+    def test_data_in_a_volume_of_the_image_keeps_its_mapped_owners(self):
+        [agent] = json.loads(self.agora("agents", "--output", "json"))["agents"]
+        if reason := agent["isolation"].get("missing", {}).get("userns"):
+            self.skipTest(reason)
+        self.agora("policy", "set", "bravo", "--user-namespace")
+        self.addCleanup(self.agora, "policy", "remove", "bravo")
+        image = write_layout(self.cluster.directory / "db", Volumes={"/db": {}})
+        script = ("[ -s /db/a ] || { echo 1 >/db/a; chown 7:8 /db/a; exit; }; "
+                  "stat -c $V:%u:%g /db/a")
+        app = self.app("db", self.enterContext(MockRegistry(image)), script)
+        app.update(minReadySeconds=0, instances=1)
+        # In the overlay, in that of the successor, and in its first volume.
+        for number, (over, seen) in enumerate(
+                ((0.5, "<>"), (0.5, "<1:7:8>"), (0, "<2:7:8>"))):
+            app["upgradeStrategy"] = {"maximumOverCapacity": over}
+            app["env"] = {"V": str(number)}
+            self.assertIn(seen, self.output("bravo", app))
+            self.as_tenant("bravo", "app", "scale", "/db", "0", "--wait")
