@@ -105,7 +105,8 @@ struct field_parser {
 std::string encode_isolation(const isolation_spec& spec) {
   field_writer writer;
   writer.put(spec);
-  auto has_fifth_part = spec.docker.is_on || !spec.init_steps.empty();
+  auto has_sixth_part = spec.docker.is_on || spec.docker.keeps_files;
+  auto has_fifth_part = has_sixth_part || !spec.init_steps.empty();
   auto has_fourth_part = has_fifth_part || !spec.devices.empty();
   auto has_third_part
     = has_fourth_part || !spec.seccomp_profile.empty() || !spec.sysctls.empty();
@@ -118,7 +119,7 @@ std::string encode_isolation(const isolation_spec& spec) {
     writer(spec.devices);
   if (has_fifth_part)
     writer(spec.init_steps);
-  if (spec.docker.is_on)
+  if (has_sixth_part)
     writer(spec.docker);
   return std::move(writer.text);
 }
