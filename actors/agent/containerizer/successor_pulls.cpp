@@ -41,7 +41,8 @@ void begin_pull(containerizer_ptr self, held_container& running,
   config->resources = running.what.config->resources;
   start.config = std::move(config);
   start.shares_sandbox = true;
-  start.command.set_user("0");
+  // With a group, it needs no entry among the users of the host or the image.
+  start.command.set_user("0:0");
   start.secrets = std::make_shared<session::LaunchSecrets>(
     std::move(*order.mutable_secrets()));
   auto pull = running.pull
