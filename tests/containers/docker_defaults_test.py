@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Init steps, Docker's defaults, images' health checks and mounted files."""
 
+import fcntl
 import json
 import shutil
 import subprocess
@@ -107,8 +108,16 @@ class DockerDefaultsTest(ContainerTest):
         seed.write_text("edited")
         expect("edited", "2")
         (seed.parents[1] / ".agora-copying").mkdir()
-        shutil.rmtree(seed.parent)
-        seed.parent.symlink_to(outside)
+        # An agent on another machine is still copying, and keeps its files.
+        with open(seed.parents[1] / ".agora-lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.marathon("PUT", "/v2/apps/db?force=true",
+                          {"env": {"RUN": "held"}})
+            eventually(lambda: "another agent is doing that" in json.dumps(
+                self.marathon("GET", "/v2/apps/db")))
+            self.assertEqual(seed.read_text(), "edited")
+            shutil.rmtree(seed.parent)
+            seed.parent.symlink_to(outside)
         expect("seed", "3")
         self.assertEqual([path.name for path in outside.iterdir()], ["host"])
 

@@ -3,12 +3,16 @@
 """No input ends a scheduler, whatever the masters let it store."""
 import itertools
 import json
+import pathlib
 
 from cluster import eventually, request
 from fixture import SLEEP, ServicesTest
 from images import write_layout
 
 SMALL = {"cmd": SLEEP, "cpus": 0.01, "mem": 16, "minReadySeconds": 0}
+LONG_ENV = {"TEXT": "".join(map(str, range(1500)))}
+FIXTURE = (pathlib.Path(__file__).parents[1]
+           / "compatibility/stateful/parts-1.backup")
 
 
 class StateLimitsTest(ServicesTest):
@@ -63,6 +67,21 @@ class StateLimitsTest(ServicesTest):
         self.assertEqual(self.get("/v2/apps/web")["app"]["env"], env)
         self.assertEqual(self.get("/agora/jobs/job")["definition"]["env"], env)
         self.cluster.agora("job", "run", "/job", "--wait")
+
+    def write_fixture(self) -> None:
+        self.start(agents=0, secure=False,
+                   master_flags=["--framework-state-value-limit=2KiB"])
+        self.deploy("/web", **SMALL, instances=0, env=LONG_ENV)
+        self.call("/agora/jobs",
+                  {"id": "/job", "cmd": "true", "env": LONG_ENV}, "PUT")
+        self.assertIn("+part/", self.cluster.agora("state", "services"))
+        self.cluster.agora("backup", FIXTURE)
+
+    def test_stored_values_in_parts_open_whole(self) -> None:
+        self.start_from_backup(FIXTURE)
+        self.assertEqual(self.get("/v2/apps/web")["app"]["env"], LONG_ENV)
+        eventually(lambda: self.get("/agora/jobs/job")["definition"]["env"]
+                   == LONG_ENV)
 
     def fill(self, **fields):
         """Deploys apps until one is refused, and returns those before it."""

@@ -8,6 +8,8 @@ import os
 import stat
 import subprocess
 
+from cluster import eventually
+from move_fixture import PROGRAMS, HeldCopies
 from pause_fixture import PauseTest
 from restic_fixture import restic
 
@@ -90,3 +92,24 @@ class WithoutCgroupsTest(PauseTest):
         self.cluster.kill("agent1")
         self.await_progress()
         self.cluster.start("agent1")
+
+
+class StoppedTest(HeldCopies, PauseTest):
+    def test_the_app_runs_again_while_its_backup_is_checked(self) -> None:
+        (PROGRAMS / "restic").write_text(f"""#!/bin/sh
+            while [ "$1" = check ] && [ -e {PROGRAMS}/hold ]
+            do sleep 0.05; done
+            exec /usr/bin/restic "$@"
+        """)
+        (PROGRAMS / "restic").chmod(0o755)
+        self.install({"files": "stopped"})
+        self.rows().write_text("saved")
+        first = self.await_task("/db")["id"]
+        self.hold_copies()
+        tool = self.spawn("volume", "backup", "/db")
+        eventually(lambda: self.await_task("/db")["id"] != first)
+        self.rows().write_text("later")
+        self.assertIsNone(tool.poll())
+        self.release_copies()
+        self.assertEqual(tool.wait(120), 0, tool.stdout.read())
+        self.assertEqual(self.stored(), ["saved"])

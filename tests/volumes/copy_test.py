@@ -70,6 +70,16 @@ class CopyTest(MoveTest):
         self.cluster.start("agent1")
         eventually(lambda: not staging.exists())
 
+    def test_a_hung_rsync_ends_with_its_move(self) -> None:
+        self.start()
+        self.deploy_app()
+        self.hold_copies()
+        self.spawn(*self.move)
+        rsync = self.await_held_copy()
+        self.agora("volume", "move", APP, "--cancel")
+        eventually(lambda: not is_running(rsync))
+        self.await_no_staging()
+
     def answer_to_a_wrong_ticket(self):
         (staging,) = self.cluster.directory.glob("agent*/volumes/.incoming.*")
         fields = staging.suffix[1:], "wrong", unquote(self.data.name)

@@ -2,20 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """Schedulers and commands follow volumes that move, or are lost.
 
-`LostDataTest.write_fixture` wrote the cluster's backups that two tests open.
+`LostDataTest.write_fixture` wrote the cluster's backups that two tests open,
+and `write_retained_fixture` the archive.
 """
 import json
 import pathlib
+import subprocess
 import tempfile
 from urllib.parse import unquote
 
 import volume_work_test
 from client import Scheduler, scalars, task
-from cluster import eventually, request
+from cluster import Cluster, eventually, request
 from move_fixture import APP, MoveTest
 from restic_fixture import PASSWORD, STORED, unpack_repository
 
 FIXTURE = STORED / "lost-data-2.backup"
+RETAINED = STORED / "retained-25.tar.xz"
 SMALL = {"volumes": {"data": 10}, "minReadySeconds": 0}
 
 
@@ -153,7 +156,8 @@ class LostDataTest(ListingTest):
             self.enterContext(tempfile.TemporaryDirectory()))
         self.repository = unpack_repository(self.files)
 
-    def start_with_backup(self):
+    def start_with_backup(self, state=None):
+        """`state` gets a backup of the cluster from before the volume's."""
         self.start(secure=True, master_flags=["--default-user=root"],
                    agent_flags=[f"--allowed-host-paths={self.files}"])
         self.agora("policy", "set", "services", "--users=root",
@@ -164,6 +168,8 @@ class LostDataTest(ListingTest):
         self.deploy_app(**SMALL, backup={"to": "offsite"})
         (self.data / "row").write_text("saved")
         self.assertIn("never", self.agora("volumes"))
+        if state:
+            self.agora("backup", state)
         self.agora("volume", "backup", APP)
 
     def lose(self, node):
@@ -185,13 +191,61 @@ class LostDataTest(ListingTest):
         row = self.sandbox(self.await_task(APP)) / "data/row"
         self.assertEqual(row.read_text(), "saved")
 
+    def test_a_restored_app_keeps_its_last_backup(self) -> None:
+        self.start_with_backup()
+        before = self.listed()[0]["backed_up_ns"]
+        self.agora("app", "destroy", APP, "--wait")
+        eventually(lambda: not self.listed())
+        self.agora("app", "restore", APP, "--as", "/heir", "--wait")
+        self.assertEqual(self.listed()[0].get("backed_up_ns"), before)
+
+    def test_a_restored_cluster_does_not_deny_a_later_backup(self) -> None:
+        self.start_with_backup(self.files / "state")
+        agent = self.agent_id(self.source)
+        self.cluster.kill(self.source)
+        self.cluster.restore(self.files / "state")
+        self.assertRegex(self.said("gone", agent, "--force", "--yes"),
+                         rf"(?m)^{APP} .* unknown$")
+
     def write_fixture(self):
-        """It needs no cluster key, so a task of its own makes the backup."""
         self.start(agent_flags=[f"--allowed-host-paths={self.files}"])
         self.deploy_app(**SMALL, backup={"to": "offsite"})
         self.lose(self.source)
+        self.deploy_saved_app(self.target)
+        self.agora("backup", FIXTURE)
+
+    def write_retained_fixture(self) -> None:
+        self.start(agents=1, secure=False,
+                   agent_flags=[f"--allowed-host-paths={self.files}"])
+        self.deploy_saved_app("agent1")
+        self.agora("app", "destroy", "/saved", "--wait")
+        eventually(lambda: "saved" in self.agora("volume", "retained"))
+        for node in "services", "agent1", "master1":
+            self.cluster.stop(node)
+        subprocess.run(
+            ["tar", "-cJSf", RETAINED, "--exclude=LOG*", "--exclude=sandboxes",
+             "--exclude=agora*.log", "-C", self.cluster.directory,
+             "master1/data", "agent1"], check=True)
+
+    def test_a_stored_retained_volume_keeps_its_last_backup(self) -> None:
+        self.cluster = Cluster(secure=False,
+                               resources="cpus:4;mem:4096;disk:10000")
+        subprocess.run(["tar", "xf", RETAINED, "-C", self.cluster.directory],
+                       check=True)
+        self.agora = self.enterContext(self.cluster).agora
+        self.services = self.cluster.start_services()
+        retained = json.loads(self.agora("volume", "retained", "-o", "json"))
+        self.assertTrue(retained["is_complete"], retained)
+        self.agora("app", "restore", "/saved", "--wait")
+        volume, = self.listed()
+        self.assertIn("backed_up_ns", volume)
+        self.assertEqual(retained["volumes"][0]["id"],
+                         volume["resource"]["disk"]["persistence"]["id"])
+
+    def deploy_saved_app(self, node: str) -> None:
+        """A fixture has no cluster key, so a bare task makes the backup."""
         self.deploy("/saved", **SMALL)
-        (self.volumes(self.target)[0] / "row").write_text("saved")
+        (self.volumes(node)[0] / "row").write_text("saved")
         scheduler = Scheduler(self.cluster.http["master1"], role="services")
         offer = scheduler.offer()
         info = task(offer, "work", volume_work_test.COMMAND,
@@ -199,7 +253,7 @@ class LostDataTest(ListingTest):
                         "type": "BACKUP", "app": "/saved", "volumes": [{
                             "name": "data", "role": "services",
                             "persistence_id": unquote(
-                                self.volumes(self.target)[0].name)}]})
+                                self.volumes(node)[0].name)}]})
         info["command"]["environment"] = {"variables": [{
             "name": "AGORA_REPOSITORY", "value": json.dumps(
                 {"url": str(self.repository), "password": PASSWORD})}]}
@@ -207,7 +261,6 @@ class LostDataTest(ListingTest):
             offer, {"type": "LAUNCH", "launch": {"task_infos": [info]}})
         scheduler.status("work", "TASK_FINISHED")
         scheduler.call("TEARDOWN")
-        self.agora("backup", FIXTURE)
 
     def test_stored_records_keep_the_wait_and_the_last_backup(self):
         self.start_from_backup(STORED / "lost-data-1.backup")

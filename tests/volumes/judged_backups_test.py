@@ -104,6 +104,35 @@ class TrialTest(DataTest):
     def test_a_dump(self):
         self.check(command="cat /data/rows", restore="cat >>/data/rows")
 
+    def try_backup(self, path: str) -> dict:
+        """The keys of an app whose trial needs its rows at this path."""
+        return {"image": write_layout(self.place / "image"), "backup": {
+            "verify": {"command": f"grep good {path}/rows", "waitSeconds": 0}}}
+
+    def test_a_volume_that_was_added_since_stays_empty(self) -> None:
+        keys = self.try_backup("/data")
+        self.install(**keys, volumes={"/data": 10})
+        self.agora("exec", "/db", "--", "sh", "-c", "echo good >/data/rows")
+        self.agora("volume", "backup", "/db")
+        self.install(**keys, volumes={"/data": 10, "/more": 10})
+        eventually(lambda: "more" in self.agora(
+            "job", "show", "/db/_verify", "-o", "json"))
+        self.agora("volume", "verify", "/db")
+
+    def test_a_shared_volume_may_have_a_new_path(self) -> None:
+        def mount_at(path: str) -> None:
+            self.install(**self.try_backup(path), volumes=None, container={
+                "volumes": [{"shared": "/data", "containerPath": path}]})
+
+        site = self.place / "site.json"
+        site.write_text(json.dumps({"kind": "volume", "id": "/data"}))
+        self.agora("apply", site)
+        mount_at("/first")
+        self.agora("exec", "/db", "--", "sh", "-c", "echo good >/first/rows")
+        self.agora("volume", "backup", "/db")
+        mount_at("/second")
+        self.agora("volume", "verify", "/db")
+
 
 class TenantTrialTest(volume_work_test.TenantFixture):
     tenants = {"alpha": ()}

@@ -6,7 +6,7 @@ import re
 import shutil
 import time
 
-from backup_jobs_test import DUMP
+from backup_jobs_test import DATABASE, DUMP
 from cluster import eventually
 from data_fixture import SHARED, DataTest
 
@@ -63,6 +63,18 @@ class LostMachineTest(DataTest):
         (self.place / "go").touch()
         self.agora("volume", "restore", "--all")
         self.await_rows("saved")
+
+    def test_an_owned_database_names_its_owners_restore(self) -> None:
+        self.deploy("/db", **DATABASE, backoffSeconds=0.1,
+                    labels={"agora.owner": "agora-postgres"})
+        advice = "`agora-postgres restore /db --lost --as NEW`"
+        said = self.said("gone", self.agent_id(self.node_of("/db")), "--force")
+        self.assertIn(advice, said)
+        self.assertNotIn("volume restore", said)
+        # The alerts have this reason too.
+        eventually(lambda: f"lost with its agent; {advice}"
+                   in self.explain("/db"))
+        self.assertIn(advice, self.refused("volume", "restore", "/db"))
 
     def install_shared(self):
         self.site = self.place / "site.json"

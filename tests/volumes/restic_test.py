@@ -5,9 +5,10 @@ import json
 import os
 import shutil
 import subprocess
+import time
 
-from cluster import eventually
-from restic_fixture import RunnerTest, restic, unpack_repository
+from cluster import BIN, eventually
+from restic_fixture import STORED, RunnerTest, restic, unpack_repository
 
 SHOP = {"tenant": "alpha", "app": "/shop/db"}
 
@@ -63,6 +64,55 @@ class ResticTest(RunnerTest):
                          ({"data": "1234"}, True))
         self.assertEqual((good.get("is_suspect"), empty["is_suspect"]),
                          (None, True))
+
+    def write_sealed_repository(self) -> None:
+        """It has a sealed backup, and a later snapshot without a seal."""
+        self.work("BACKUP")
+        kept = self.snapshots("agora=seal")
+        (self.volume / "file").write_text("two")
+        self.work("BACKUP")
+        restic(self.path, "forget", "--no-lock=false",
+               *set(self.snapshots("agora=seal")) - set(kept))
+        subprocess.run(["tar", "cJf", STORED / "repository-3.tar.xz", "-C",
+                        self.files, "repository"], check=True)
+
+    def test_a_stored_seal_opens(self) -> None:
+        path = unpack_repository(self.new_directory(), "repository-3.tar.xz")
+        self.repository["url"] = str(path)
+        sealed, = self.backups()
+        self.assertEqual((self.restore(sealed) / "file").read_text(), "one")
+
+    def test_only_an_old_seal_without_its_backup_is_removed(self) -> None:
+        self.path = unpack_repository(self.new_directory(),
+                                      "repository-3.tar.xz")
+        self.repository["url"] = str(self.path)
+        used, = self.snapshots("agora=seal")
+        for hours in 48, 1:
+            made = time.localtime(time.time() - 3600 * hours)
+            restic(self.path, "backup", self.volume, "--no-lock=false",
+                   f"--tag=agora=seal,of={hours}",
+                   "--time", time.strftime("%F %T", made))
+        self.work("BACKUP", app="/other")
+        self.assertEqual(self.snapshots("of=48"), [])
+        self.assertEqual(len(self.snapshots("of=1")), 1)
+        self.assertIn(used, self.snapshots("agora=seal"))
+
+    def test_an_unreadable_image_leaves_no_snapshot(self) -> None:
+        own = unpack_repository(self.path).rename(self.path / "agora-cluster")
+        before = restic(own, "list", "snapshots")
+        bad = self.volume / "bad"
+        bad.touch()
+        subprocess.run(["mount", "--bind", f"/proc/{os.getpid()}/mem", bad],
+                       check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", bad])
+        done = subprocess.run(
+            [BIN / "agora-fetch", "cluster", "store-images", self.files / "x",
+             "a", "1", "host", "1", "0", self.volume], text=True,
+            env={"AGORA_REPOSITORY": json.dumps(self.repository)},
+            capture_output=True)
+        self.assertIn("could not be read", done.stderr)
+        self.assertCountEqual(restic(own, "list", "snapshots").split(),
+                              before.split())
 
     def snapshots(self, tag="app=/app"):
         return [one["id"] for one in json.loads(

@@ -4,6 +4,7 @@
 
 The cases of PostgresTest and PauseGoalTest print how long the app stood still.
 """
+import fcntl
 import json
 import mmap
 import os
@@ -173,8 +174,12 @@ class DisksTest(PauseTest):
 
     def test_a_disk_without_room_refuses(self):
         self.fill_half("mkfs.ext4 -q")
+        first = self.block("a")
         self.assertIn("no room for a copy",
                       self.refused("volume", "backup", "/db"))
+        # The copy has not even begun.
+        self.assertEqual(fcntl.fcntl(first, fcntl.F_GETLEASE), fcntl.F_WRLCK)
+        first.close()
         self.await_no_copy()
         # A planned run is not retried after this status.
         self.assertRegex(self.agora("job", "runs", "/db/_backup", "-o", "json"),
