@@ -82,11 +82,26 @@ void record_attempt(notifier_self self, const delivery& sent,
              });
 }
 
-void deliver(notifier_self self, const delivery& due) {
+void send_message(notifier_self self, const delivery& due) {
   run_job(self, self->state.messages,
           std::bind_front(self->state.options.calls.send, due),
           std::bind_front(record_attempt, self, due),
           {.resource = due.channel.tenant() + ' ' + due.channel.name()});
+}
+
+void deliver(notifier_self self, delivery due) {
+  auto channel = channel_before(due);
+  if (!channel)
+    return send_message(self, due);
+  due.channel = *channel;
+  ask_leader(
+    self, request_for(Request::RECORD, *channel),
+    [self, due = std::move(due)](const result<ToolResponse>& recorded) {
+      if (recorded)
+        send_message(self, due);
+      else
+        self->state.machine.end_delivery(due.channel, false);
+    });
 }
 
 void end_round(notifier_self self) {

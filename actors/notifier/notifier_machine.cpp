@@ -65,6 +65,24 @@ std::string scheduler_url_of(const session::FrameworkSummary& framework,
   return is_usable ? url : "";
 }
 
+std::optional<Channel> channel_before(const delivery& due) {
+  auto key_of = [](const Item& item) {
+    return std::tuple{item.tenant(), item.services(), item.subject()};
+  };
+  std::set<std::tuple<std::string, std::string, std::string>> known;
+  for (const auto& item : due.channel.progress().open())
+    known.insert(key_of(item));
+  std::optional<Channel> channel;
+  for (const auto& item : due.plan.progress.open()) {
+    if (known.contains(key_of(item)))
+      continue;
+    if (!channel)
+      channel = due.channel;
+    (*channel->mutable_progress()->add_open() = item).set_is_unconfirmed(true);
+  }
+  return channel;
+}
+
 std::optional<Channel> channel_after(const delivery& sent,
                                      const status& failure, int64_t now_ns) {
   auto channel = sent.channel;

@@ -37,6 +37,11 @@ struct delivery {
   std::map<size_t, failed_run> runs;
 };
 
+/// The channel as the log must have it before the message leaves. Otherwise a
+/// receiver whose answer is lost would never hear that a problem has ended.
+/// @returns nothing if the message opens no problem.
+std::optional<Channel> channel_before(const delivery& due);
+
 /// The channel with the progress that an attempt has made.
 /// @returns nothing if the log has that already.
 std::optional<Channel> channel_after(const delivery& sent,

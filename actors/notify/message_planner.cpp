@@ -116,7 +116,8 @@ message_plan plan_message(const Channel& channel,
       if (!own.contains(item.subject())
           && (own.size() >= room_for(item) || count++ >= open_limit))
         return false;
-      return std::exchange(own[item.subject()], item).kind() != item.kind();
+      auto before = std::exchange(own[item.subject()], item);
+      return before.kind() != item.kind() || before.is_unconfirmed();
     };
     for (const auto& [subject, event] : source.events) {
       if (!wants(channel, event) || !is_news(event, told))

@@ -95,7 +95,7 @@ add_test(NAME service_simulation.moves
 add_test(NAME service_simulation.primary
   COMMAND service_simulation --profile primary --seeds 1-5)
 add_test(NAME service_simulation.background
-  COMMAND service_simulation --profile background --seeds 1-5)
+  COMMAND service_simulation --profile background --seeds 9-13)
 add_test(NAME service_simulation.certificates
   COMMAND service_simulation --profile certificates --seeds 1-3)
 set_tests_properties(service_simulation.before service_simulation.moves
