@@ -27,6 +27,9 @@ status driver_machine::set_demands(call_type call) {
       demands_.try_emplace(demand.name(), kept_demand{++demands_made_})
         .first->second.demand
         = demand;
+  for (const auto& demand : all)
+    if (demand.count() > 0 && demanding_roles_.size() < demands_limit)
+      demanding_roles_.insert(demand.role());
   if (phase_ == phase::subscribed)
     send(std::move(call));
   return {};
@@ -36,8 +39,19 @@ void driver_machine::repeat_demands() {
   if (teardown_deadline_)
     return;
   std::map<uint64_t, const v1::Demand*> by_age;
-  for (const auto& [name, kept] : demands_)
+  auto idle_roles = demanding_roles_;
+  for (const auto& [name, kept] : demands_) {
     by_age[kept.number] = &kept.demand;
+    idle_roles.erase(kept.demand.role());
+  }
+  // A new leader would take these for roles of a framework without demands, and
+  // preempt the borrowers of their guarantees.
+  for (const auto& role : idle_roles) {
+    v1::Demand none;
+    none.set_role(role);
+    none.set_count(0);
+    send(calls::set_demands({none}));
+  }
   for (const auto& [number, demand] : by_age)
     send(calls::set_demands({*demand}));
 }

@@ -255,6 +255,8 @@ private:
   };
   std::map<std::string, kept_demand> demands_;
   uint64_t demands_made_ = 0;
+  /// In which it has ever stated a demand.
+  std::set<std::string> demanding_roles_;
 
   /// Waits for a subscription.
   std::deque<call_type> queue_;

@@ -87,13 +87,14 @@ void handle(context& at, const demand_set& change) {
   const auto& spec = change.spec;
   const demand_key key{change.framework, spec.name};
   auto number = find_client(at, key.framework, spec.role);
-  if (number == 0 || spec.count == 0
-      || !at.cluster.clients.at(number).subscribed
+  if (number == 0 || !at.cluster.clients.at(number).subscribed
       || !at.cluster.find(key.framework)->connected)
     return handle(at, demand_withdrawn{key});
   auto& client = at.cluster.clients.at(number);
   if (!std::exchange(client.states_demands, true))
     state.clients_changed = true;
+  if (spec.count == 0)
+    return handle(at, demand_withdrawn{key});
   auto old = state.demands.find(key);
   auto serial
     = old == state.demands.end() ? ++state.last_serial : old->second.serial;

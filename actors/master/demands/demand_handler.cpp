@@ -22,13 +22,25 @@ status demand_handler::set(const framework_id& framework,
   std::map<std::string, const v1::Demand*> last;
   for (const auto& demand : call.demands()) {
     last[demand.name()] = &demand;
-    if (demand.count() == 0)
+    if (demand.count() == 0 && demand.name().empty())
+      note_role(framework, demand.role());
+    else if (demand.count() == 0)
       withdraw(framework, demand.name());
   }
   for (auto& demand : *call.mutable_demands())
     if (demand.count() > 0 && last[demand.name()] == &demand)
       put(framework, std::move(demand));
   return {};
+}
+
+void demand_handler::note_role(const framework_id& framework,
+                               const std::string& role) {
+  auto roles = roles_of(context_.state.find_framework(framework)->info);
+  demand_spec none{
+    {}, role.empty() && roles.size() == 1 ? roles.front() : role, {}};
+  none.count = 0;
+  context_.out.allocate(
+    to_allocation_change(demand_set{framework, std::move(none)}));
 }
 
 void demand_handler::put(const framework_id& framework, v1::Demand demand) {

@@ -28,6 +28,8 @@ public:
   void flush();
 
 private:
+  /// The framework states demands in that role, although it has none now.
+  void note_role(const framework_id& framework, const std::string& role);
   void put(const framework_id& framework, v1::Demand demand);
   status admit(const framework_id& framework, v1::Demand& demand);
   void withdraw(const framework_id& framework, const std::string& name);

@@ -72,6 +72,15 @@ TEST_F(PreemptionTest, KeepsTheGuaranteeOfAFrameworkWithoutDemandsFree) {
   EXPECT_EQ(running("batch"), 6U);
 }
 
+TEST_F(PreemptionTest, LendsTheGuaranteeOfAFrameworkWhoseDemandsAreMet) {
+  configure({{"spark", guarantee(3)}});
+  fill(2);
+  add("spark", "spark", 1, 0).takes_offers = true;
+  run(5min);
+  EXPECT_EQ(running("batch"), 8U);
+  EXPECT_EQ(victims.size(), 0U);
+}
+
 TEST_F(PreemptionTest, OffersIdleGuaranteesAsRevocable) {
   configure({{"web", guarantee(3)}});
   add_agents(1, cpus(4));

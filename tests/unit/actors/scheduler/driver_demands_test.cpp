@@ -51,6 +51,16 @@ TEST_F(DriverDemandsTest, EachLeaderGetsThePresentOnesOldestFirst) {
   EXPECT_EQ(sent(), "c4a5");
 }
 
+TEST_F(DriverDemandsTest, ANewLeaderHearsOfARoleWhoseDemandsAreMet) {
+  meet_leader();
+  EXPECT_EQ(sent(), "");
+  EXPECT_FALSE(want("a", 1));
+  EXPECT_FALSE(want("a", 0));
+  sent();
+  meet_leader();
+  EXPECT_EQ(sent(), "0");
+}
+
 } // namespace
 
 } // namespace agora
