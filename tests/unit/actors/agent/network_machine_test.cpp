@@ -198,7 +198,8 @@ TEST_F(EncryptingMachineTest, TunnelTakesWebPortsButNoStrangersRequest) {
   EXPECT_THAT(diverted,
               testing::ElementsAre(HasSubstr("ct direction reply"),
                                    HasSubstr("iifname @links"),
-                                   HasSubstr("iifname $bridge_link")));
+                                   HasSubstr("iifname $bridge_link"),
+                                   HasSubstr("iifgroup $masqueraded")));
 }
 
 TEST_F(NetworkMachineTest, NamesDependOnTheClient) {

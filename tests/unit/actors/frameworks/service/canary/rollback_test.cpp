@@ -234,7 +234,7 @@ TEST_F(RollbackTest, OtherBalancersGetNoTaskWhileAVersionHasRules) {
   EXPECT_EQ(listed(), 0U);
   EXPECT_EQ(get("/v2/tasks?embed=agora")["tasks"].items().size(), 4U);
   EXPECT_EQ(get("/v2/apps/web/tasks")["tasks"].items().size(), 4U);
-  put("/web", "'http':{}");
+  put("/web", "'cmd':'v2','http':{}");
   EXPECT_EQ(listed(), 0U);
   converge();
   EXPECT_EQ(listed(), 4U);
