@@ -5,14 +5,12 @@ import json
 import logging
 import os
 import shlex
-import socket
 import unittest
 
 import images
 import internet
-from fixture import OUTSIDE, Site, serve_dns
+from fixture import OUTSIDE, Site
 from host import CLIENT, REGISTRY
-from peer import spawn
 from peers import wait
 from sanitizers import IS_SANITIZED
 from tutorial_test import ROOT
@@ -62,10 +60,6 @@ class BuildsTest(unittest.TestCase):
         cls.host = host = site.hosts[0]
         publish_base(site)
         # Name servers on loopback must answer a build too.
-        with host.entered():
-            link = socket.socket(type=socket.SOCK_DGRAM)
-        link.bind(("127.0.0.1", 53))
-        spawn(serve_dns, link, CLIENT)
         host.shell("echo nameserver 127.0.0.1 >/etc/resolv.conf")
         # A disk of its own, which a test can fill.
         host.shell(f"""truncate -s 600M /srv/disk; mkfs.ext4 -q /srv/disk
@@ -182,7 +176,8 @@ class BuildsTest(unittest.TestCase):
         near = self.enterContext(Witness("127.0.0.1", self.host))
         far = self.enterContext(Witness(CLIENT))
         return near, far, (f"wget -qO- 127.0.0.1:{near.port}/$WHO; "
-                           f"wget -qO- {OUTSIDE}:{far.port}/$WHO; true")
+                           f"nslookup -type=a {OUTSIDE} && "
+                           f"wget -qO- {CLIENT}:{far.port}/$WHO; true")
 
     def test_a_step_reaches_loopback_only_on_request(self):
         near, far, visit = self.witnesses()
@@ -191,22 +186,21 @@ class BuildsTest(unittest.TestCase):
                              "http": {"addr": "127.0.0.1:5000"}},
             "Dockerfile": "ARG AT=localhost:5000\nFROM ${AT}/base\nARG WHO\n"
                           f"RUN {visit}\nCOPY --from=127.0.0.1:5000/base "
-                          "/etc/os-release /copied",
-            "compose.yaml": {"services": {
-                name: {"scale": 0, "build": {"args": {"WHO": name}, **keys}}
-                for name, keys in (("a-host", {"network": "host"}),
-                                   ("b-plain", {}),
-                                   ("c-none", {"network": "none"}))}}})
+                          "/etc/os-release /copied"})
         self.type(f"{images.SERVERS}/usr/bin/docker-registry serve "
                   "registry.yml >../logs/registry 2>&1 &")
         wait("the registry listens",
              lambda: self.type("curl -sf 127.0.0.1:5000/v2/ || :"))
         self.type("skopeo copy --dest-tls-verify=false "
                   f"docker://{REGISTRY}/base docker://127.0.0.1:5000/base")
-        said = self.type("agora up --wait; agora down")
-        self.assertEqual(near.visitors, {"a-host"})
-        self.assertEqual(far.visitors, {"a-host", "b-plain"})
-        self.assertNotIn("differs", said)
+        for name in "host", "plain", "none":
+            keys = {} if name == "plain" else {"network": name}
+            self.write({"compose.yaml": {"services": {"web": {
+                "scale": 0, "build": {"args": {"WHO": name}, **keys}}}}})
+            self.assertNotIn("differs", self.type("agora up --wait"))
+        self.type("agora down")
+        self.assertEqual(near.visitors, {"host"})
+        self.assertEqual(far.visitors, {"host", "plain"})
         self.write({"compose.yaml": {"services": {"typo": {"build": {
             "dockerfile_inline": "FROM localhost:5000/typo"}}}}})
         self.assertRegex(self.type("agora up", 1),
