@@ -56,7 +56,7 @@ class TenantCredentialsTest(CredentialsCase):
             lambda: list(self.cluster.directory.rglob(f"{name}.token"))
         )
         token = found[0].read_text().strip()
-        self.agora("secret", "set", "s", token=token)
+        self.agora("secret", "set", "s", token=token, stdin="v")
         return token
 
     def test_a_scheduler_is_revoked_with_its_agent(self):
@@ -64,7 +64,7 @@ class TenantCredentialsTest(CredentialsCase):
         token = self.start_scheduler("far", constraints=[["lost", "IS", "yes"]])
         agent = self.cluster.get("/state", "agent2")["id"]
         self.agora("node", "revoke", agent)
-        refused = self.tool("secret", "set", "s", token=token)
+        refused = self.tool("secret", "set", "s", token=token, stdin="v")
 
         self.cluster.kill("agent2")
         shutil.rmtree(self.cluster.directory / "agent2/security")

@@ -160,7 +160,8 @@ class KeycloakTest(SecureTest):
     def test_the_tool_logs_in(self):
         self.assertIn("sso:ann@example.test: operator of shop",
                       self.log_in_with_tool("ann"))
-        self.agora("--tenant", "shop", "secret", "set", "key", env=self.person)
+        self.agora("--tenant", "shop", "secret", "set", "key", env=self.person,
+                   stdin="v")
         self.assertRefused(
             request(self.master, "/agora/sso/device", "{}", bearer(None)),
             401, "code_challenge")

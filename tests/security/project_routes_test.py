@@ -315,7 +315,7 @@ class ProjectRoutesTest(ProjectsBase):
                 "only for the project", "apply", "-", token=token,
                 stdin="{kind: volume, id: /victim/new, size: 10}")
         self.assertFails("only for the project", "secret", "set", "shop/key",
-                         "--role", "team", token=self.shop)
+                         "--role", "team", token=self.shop, stdin="v")
 
     def test_masters_vouch_only_to_nodes_that_know_projects(self):
         def check(token, *more):

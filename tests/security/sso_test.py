@@ -77,10 +77,11 @@ class SsoTest(SecureTest):
         name = "sso:user1@example.test"
         self.assertIn(f"{name}: viewer of search", output)
         self.assertIn("also operator of shop", output)
-        self.agora("--tenant", "shop", "secret", "set", "key", env=self.person)
+        self.agora("--tenant", "shop", "secret", "set", "key", env=self.person,
+                   stdin="v")
         for tenant in "search", "other":
             self.assertFails("lacks the permission", "--tenant", tenant,
-                             "secret", "set", "key", env=self.person)
+                             "secret", "set", "key", env=self.person, stdin="v")
         self.await_audit(principal=name, action="login", address="127.0.0.1")
         self.await_audit(principal=name, action="set_secret", role="shop")
         self.assertIn(name, self.agora("--tenant", "shop", "token", "list"))
