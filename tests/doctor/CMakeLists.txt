@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-foreach(suite drill findings secure_cluster server_drill upgrade)
+foreach(suite drill findings runtime secure_cluster server_drill upgrade)
   agora_suite(doctor.${suite} IMPORTS services security)
 endforeach()
 # The master drills at a low priority. Beside other tests, an instrumented

@@ -47,6 +47,25 @@ class SecureDoctorTest(TwoTenantsTest):
             ["NOTE"],
         )
 
+    def test_a_tenant_sees_only_the_actors_of_its_own_framework(self):
+        def nodes(*address, token=None):
+            shown = self.agora("runtime", *address, "-o", "json", token=token)
+            return {one["node"] for one in json.loads(shown)["nodes"]}
+
+        token = self.tokens["alpha"]
+        self.assertEqual(
+            nodes("127.0.0.1"),
+            {"master", "agent", "services", "alpha", "bravo"},
+        )
+        self.assertEqual(nodes(token=token), {"alpha"})
+        self.assertEqual(nodes("127.0.0.1", token=token), {"alpha"})
+        self.assertFails("no node", "runtime", "bravo", token=token)
+        [bravo] = self.plan("node-runtimes?address=bravo")["nodes"]
+        for node in self.master, self.agent, self.root, bravo["address"]:
+            self.assertFails(
+                "refuses", "runtime", f"https://{node}", token=token
+            )
+
     def test_logs_are_not_for_viewers_and_have_no_tokens(self):
         text = self.bundle("viewed", token=self.create_token("--level=viewer"))
         self.assertEqual(json.loads(text)["logs"], [])

@@ -168,7 +168,7 @@ inBrowser(async ({page, role, see, follow, step}) => {
   for (const [name, key, text] of [["apps", "a", "shop/"],
     ["tasks", "t", "killed"], ["frameworks", "f", "search/ranking"],
     ["reservations", "r", "index"], ["endpoints", "e", "3 of 3"],
-    ["agents", "n", "rack=a1"]]) {
+    ["runtime", "i", "allocator"], ["agents", "n", "rack=a1"]]) {
     await step(name, async () => {
       await page.keyboard.type(`g${key}`);
       await see(text, page.locator("td"));
