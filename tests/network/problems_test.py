@@ -128,9 +128,10 @@ class ProblemsTest(fixture.TwoMachinesTest):
                      "umount /usr/sbin/nft"):
             # Its tasks' assigned ports would be open to strangers.
             self.two.stop("agent")
-            self.assertIn("install nftables, or set", self.two.shell(
-                "timeout 20 agorad agent --config /etc/agora/agent.conf 2>&1"
-                " || :"))
+            output = self.two.shell("""
+                timeout 20 agorad agent --config /etc/agora/agent.conf || :
+                cat /var/log/agora/agent/agorad.log""")
+            self.assertRegex(output, "cannot start.*install nftables, or set")
             self.two.start("agent", **{"task-ports": "open"})
             self.await_finding("nft")
             apply(self.site, app("/db", self.two), wait=False)
