@@ -21,7 +21,7 @@ agora_test(actors_service_test
           kit/placement_planner_test.cpp service/move_test.cpp
           service/catalog_test.cpp service/deletion_test.cpp
           service/definition_test.cpp service/pull_test.cpp
-          service/resident_test.cpp
+          service/purge_watch_test.cpp service/resident_test.cpp
           service/deployment_test.cpp service/numbered_test.cpp
           service/placement_test.cpp service/scenario_test.cpp
           service/features_test.cpp service/recovery_test.cpp
