@@ -112,7 +112,7 @@ class SpaceTest(VolumeTest):
                          "row")
         self.assertEqual(self.await_task("/quiet")["id"], task)
 
-    def test_a_full_disk_keeps_an_images_data_and_needs_no_vain_purge(self):
+    def test_a_full_disk_spares_an_images_data_and_needs_no_vain_purge(self):
         place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         place.chmod(0o755)
         disk = self.start_on_small_disk("--allowed-host-paths", place)
@@ -127,11 +127,9 @@ class SpaceTest(VolumeTest):
         self.agora("exec", "/db", "--", "sh", "-c",
                    "head -c 3000000 /dev/zero >/db/rows")
         fill(disk, 85)
-        eventually(lambda: self.await_task("/db")["id"] != task)
-        self.agora("app", "scale", "/db", "0", "--wait")
-        [rows] = eventually(
-            lambda: list(disk.glob("volumes/.retained.*/[0-9]*/db/rows")))
-        self.assertEqual(rows.stat().st_size, 3000000)
+        for _ in range(2):
+            self.await_collection()
+        self.assertEqual(self.await_task("/db")["id"], task)
         self.deploy("/new", **QUICK)
         self.await_task("/new")
 

@@ -169,6 +169,17 @@ uint64_t read_scratch_limit(sandbox_files& files,
            : 0;
 }
 
+/// What a task has written to a VOLUME of its image would be retained, so a
+/// stop frees nothing, and bars its successor. A quota still needs the
+/// measurement.
+void spare_unkept_data(disk_scan& scan, disk_meter& meter) {
+  std::erase_if(scan.directories, [&](const scanned_directory& directory) {
+    return directory.volume.empty() && directory.limit == 0
+           && !directory.config->confinement.has_disk_role()
+           && !meter.unkept_paths(directory.container).empty();
+  });
+}
+
 status no_room_for_new_work() {
   return fail(errc::limit_reached,
               "the agent's disk is nearly full; free space there, or delete "
@@ -236,6 +247,7 @@ void scan_disk(containerizer_ptr self, const std::filesystem::path& link) {
                    scan.places.disk.empty()
                      ? read_scratch_limit(*files, sandboxes, headroom)
                      : 0);
+      spare_unkept_data(scan, *host.meter());
       return host.meter()->measure(std::move(scan));
     },
     [self, link, begun = self->clock().now()](result<disk_scan> measured) {
