@@ -23,8 +23,10 @@ void wake_at(backup_self self, std::optional<caf::actor_clock::time_point> at) {
     caf::tick_atom::value);
 }
 
-backup_actor::behavior_type backups(backup_self self, backup_options options) {
+backup_actor::behavior_type backups(backup_self self, backup_options options,
+                                    std::shared_ptr<newest_order> newest) {
   auto& state = self->state;
+  state.newest = std::move(newest);
   state.schedule = {options.board->get().schedule, self->clock().now()};
   state.uploads = upload_machine{options.schedule.interval};
   state.options = std::move(options);
@@ -70,7 +72,11 @@ void advance(backup_self self) {
     if (!state.is_uploading)
       wake_at(self, state.uploads.due_at());
   }
-  state.options.board->set({state.schedule.report(), state.uploads});
+  const std::lock_guard guard{state.newest->mutex};
+  auto uploads = state.uploads;
+  uploads.follow(state.newest->order, self->clock().now(),
+                 state.options.clock());
+  state.options.board->set({state.schedule.report(), std::move(uploads)});
 }
 
 backup_actor spawn_backups(caf::actor_system& system, backup_options options,
@@ -81,7 +87,9 @@ backup_actor spawn_backups(caf::actor_system& system, backup_options options,
   initial.schedule.started = options.clock();
   auto board = options.board;
   board->set(std::move(initial));
-  auto actor = system.spawn(backups, std::move(options));
+  auto newest = std::make_shared<newest_order>();
+  auto wall = options.clock;
+  auto actor = system.spawn(backups, std::move(options), newest);
   master.backup_before_raise
     = [actor, board, &clock = system.clock()](uint32_t version) {
         auto is_written = board->gate().ask(version, clock.now());
@@ -90,8 +98,15 @@ backup_actor spawn_backups(caf::actor_system& system, backup_options options,
         return is_written;
       };
   master.follow_secrets
-    = [actor, authority = master.authority](const cluster_state* state) {
-        caf::anon_send(actor, order_in(state, authority->key()));
+    = [actor, board, newest, wall, &clock = system.clock(),
+       authority = master.authority](const cluster_state* state) {
+        auto order = order_in(state, authority->key());
+        const std::lock_guard guard{newest->mutex};
+        newest->order = order;
+        auto shown = board->get();
+        shown.uploads.follow(order, clock.now(), wall());
+        board->set(std::move(shown));
+        caf::anon_send(actor, std::move(order));
       };
   return actor;
 }

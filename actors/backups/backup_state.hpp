@@ -8,7 +8,17 @@
 #include "actors/backups/schedule_machine.hpp"
 #include "runtime/workers/run_job.hpp"
 
+#include <mutex>
+
 namespace agora::backup {
+
+/// The master's last order, which the actor may have yet to read. The board
+/// shows it at once, or `agora backup` would take the upload before for its
+/// own. The mutex also covers each change of the board.
+struct newest_order {
+  std::mutex mutex;
+  std::optional<upload_order> order;
+};
 
 struct backup_state {
   static inline const char* name = "backups";
@@ -18,6 +28,7 @@ struct backup_state {
   }
 
   backup_options options;
+  std::shared_ptr<newest_order> newest;
   /// Null until the master has started.
   log_actor log;
   std::optional<caf::actor_clock::time_point> wakes_at;
