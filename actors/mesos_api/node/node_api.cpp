@@ -34,7 +34,7 @@ void node_api::add_routes(router& routes) {
                out.end();
                return out.finish();
              });
-  routes.add("logging/toggle", permission::administer, lane::direct,
+  routes.add("logging/toggle", permission::administer, lane::quick,
              [this](exchange& asked) {
                return toggle_logging(asked);
              });
