@@ -2,10 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/cluster/format/state_keys.hpp"
 
-namespace agora::state_keys {
-
 #include <spdlog/fmt/fmt.h>
 
+namespace agora::state_keys {
 
 namespace {
 
