@@ -5,6 +5,7 @@
 #include "runtime/backup/repository_codec.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/isolation/disk_usage.hpp"
 #include "runtime/json/json_value.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
@@ -23,7 +24,9 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr size_t listing_bytes = size_t{64} << 20;
+/// No backup expires by default, and neither a restore nor a lower `keep` works
+/// without the listing. So the app's `backup.mem` should be the nearer limit.
+constexpr size_t listing_bytes = size_t{1} << 30;
 constexpr std::chrono::minutes listing_timeout{5};
 constexpr int opening_tries = 4;
 /// Restic renews its lock every 5 minutes, and it is stale after 30.
@@ -59,6 +62,24 @@ std::string known_hosts(const std::string& keys) {
         if (words[i].starts_with("AAAA"))
           lines += "* " + words[i - 1] + " " + words[i] + "\n";
   return lines;
+}
+
+/// A server with years of backups answers, but needs longer than the timeout.
+/// Restic's cache keeps what it has loaded, so each try gets further.
+result<std::string> read_listing(restic& program,
+                                 std::vector<std::string> arguments,
+                                 const std::filesystem::path& scratch) {
+  const restic_call call{.arguments = std::move(arguments),
+                         .output = scratch / "listing",
+                         .timeout = listing_timeout};
+  for (uint64_t cached = 0;;) {
+    auto err = program.run(call);
+    if (!err)
+      return read_text_file(call.output, listing_bytes);
+    auto before = std::exchange(cached, disk_usage(scratch / ".cache"));
+    if (code_of(err) != errc::timeout || cached <= before)
+      return err;
+  }
 }
 
 } // namespace
@@ -201,12 +222,8 @@ status restic::run(const restic_call& call) {
 }
 
 result<tagged_backups> restic::list() {
-  auto file = scratch_ / "snapshots";
-  if (auto err = run({.arguments = {"snapshots", "--json", "--no-lock"},
-                      .output = file,
-                      .timeout = listing_timeout}))
-    return err;
-  auto text = read_text_file(file, listing_bytes);
+  auto text
+    = read_listing(*this, {"snapshots", "--json", "--no-lock"}, scratch_);
   if (!text)
     return text.error();
   // Restic only warns of a snapshot that it cannot load, and may miss one that
@@ -228,13 +245,10 @@ status restic::measure_dumps(tagged_backups& all) {
         return one.summary.has_bytes();
       }))
     return {};
-  auto file = scratch_ / "dumps";
-  if (auto err = run({.arguments = {"find", "--json", "--no-lock",
-                                    "--tag=agora=1,form=command", "/dump"},
-                      .output = file,
-                      .timeout = listing_timeout}))
-    return err;
-  auto text = read_text_file(file, listing_bytes);
+  auto text = read_listing(
+    *this,
+    {"find", "--json", "--no-lock", "--tag=agora=1,form=command", "/dump"},
+    scratch_);
   return text ? read_dump_sizes(*text, all) : text.error();
 }
 

@@ -101,7 +101,8 @@ result<volume::BackupList> read_backups(job_invocation& call,
                                     {{"APP", flags.from}, {"BACKUP", kin}}));
   auto text = run ? output_of_run(call, *run) : run.error();
   volume::BackupList list;
-  if (auto bad = text ? from_json(*text, list) : text.error())
+  if (auto bad
+      = text ? from_json(*text, list, {.bytes = text->size()}) : text.error())
     return bad;
   for (auto& one : std::exchange(*list.mutable_backups(), {}))
     if (instance.empty() || one.instance() == instance)
