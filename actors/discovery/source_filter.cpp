@@ -7,6 +7,7 @@
 #include "runtime/contract/balancer_keys.hpp"
 
 #include <algorithm>
+#include <unistd.h>
 
 namespace agora::discovery {
 
@@ -23,7 +24,11 @@ void source_filter::refresh() {
     return;
   refresh_due_ = now + interval;
   auto read = read_text_file(file_, bytes_limit);
-  if (!read && code_of(read.error()) == errc::not_found) {
+  // A directory that is closed to this user does not say that there is a list,
+  // and an empty one would refuse even the machine itself.
+  if (!read
+      && (code_of(read.error()) == errc::not_found
+          || (!text_ && ::access(file_.c_str(), F_OK) != 0))) {
     text_ = lines_ = std::nullopt;
     return;
   }
