@@ -11,9 +11,9 @@ from cluster import eventually
 from images import entry, write_layout
 from volume_fixture import VolumeTest
 
-WRITE = "cd /db; echo row >rows; chown 7:8 rows; rm deleted"
-READ = "cd /db; cat *; stat -c %u:%g rows"
-WRITTEN = "row\nshipped\n7:8\n"
+WRITE = "cd /db; echo row >rows; chown 7:8 rows .; rm deleted"
+READ = "cd /db; cat *; stat -c %u:%g rows ."
+WRITTEN = "row\nshipped\n7:8\n7:8\n"
 
 
 class ImageDataTest(VolumeTest):

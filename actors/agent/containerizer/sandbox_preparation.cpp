@@ -4,9 +4,23 @@
 
 #include "actors/agent/containerizer/hidden_disks.hpp"
 
+#include <algorithm>
+
 namespace agora {
 
 namespace {
+
+/// Whether the volume gets the owner of the image's directory that it covers.
+bool has_owner_of_image(const container_config& config,
+                        const volume_link& volume) {
+  const auto& copied = config.options.image_volumes.copied_paths();
+  return config.docker_defaults
+         || std::ranges::any_of(
+           config.options.volumes, [&](const volume_option& mount) {
+             return mount.from == volume.container_path
+                    && std::ranges::count(copied, mount.to) > 0;
+           });
+}
 
 void end_preparation(containerizer_ptr self, const container_id& id,
                      result<sandbox_prepared> how) {
@@ -45,7 +59,7 @@ void prepare_sandbox(containerizer_ptr self, const container_start& what) {
   files.fetcher_copies = what.config && what.config->confinement.has_tenant();
   // Like a shared volume, it keeps the owner that the image has given it.
   for (auto& volume : files.volumes)
-    volume.shared |= what.config && what.config->docker_defaults;
+    volume.shared |= what.config && has_owner_of_image(*what.config, volume);
   for (size_t i = 0; what.config && i < what.volumes.size(); ++i)
     for (const auto& [volume, data_id] : what.config->volume_data)
       if (volume == what.volumes[i].volume()->id)
