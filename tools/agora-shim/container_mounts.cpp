@@ -133,6 +133,10 @@ bool enter_overlay(const isolation_spec& spec, int users) {
   const auto* mapped = lower.empty() ? image_root : "image/../..";
   auto layers
     = "lowerdir=" + (image_root + lower) + ",upperdir=upper,workdir=work";
+  // Some kernels would leave a changed file's contents in the image, and a
+  // volume that is made of the upper directory would have zeros there.
+  if (spec.docker.keeps_files)
+    layers += ",metacopy=off";
   auto mount_with = [](const std::string& options) {
     return mount("overlay", "root", "overlay", MS_NODEV, options.c_str()) == 0;
   };
