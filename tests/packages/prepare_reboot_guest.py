@@ -30,11 +30,13 @@ def main(root):
         PATH=$PATH:$(echo /usr/lib/postgresql/*/bin)
         PGDATA=/seed docker-entrypoint.sh true""")
     (root / "client/rootfs/seed").rename(root / "seed")
-    with Cluster() as cluster:
+    # On the guest's secure cluster, a role gets only what it has pulled itself.
+    with Cluster(secure=True) as cluster:
         address = cluster.reserve()
         with registry(cluster.directory, address):
             name = images.copy(image, f"docker://{address}/postgres:1")
-            cluster.agora("run", "--image", name, "--mem", "400", "--", "true")
+            cluster.agora("run", "--role", "services", "--network", "host",
+                          "--image", name, "--mem", "400", "--", "true")
         (root / "image").write_text(name)
         run("cp", "-a", cluster.directory / "agent1/images", root)
 
