@@ -233,8 +233,9 @@ class Cluster:
                 value for key, value
                 in self.get("/metrics/snapshot", name).items()
                 if re.fullmatch("slave/(tasks|executors)_.*ing", key)))
-            # A pod's shared memory is unmounted after its executor has ended.
-            mount = re.escape(f" {self.directory / name}/") + r"\S+/shm "
+            # Shared memory and networks are unmounted after their tasks.
+            mount = (re.escape(f" {self.directory / name}/")
+                     + r"\S+/(shm|net) ")
             eventually(lambda: not re.search(
                 mount, pathlib.Path("/proc/mounts").read_text()))
 
