@@ -198,7 +198,10 @@ seeds::seed_result run_background(const seeds::seed_order& order) {
   // Never destroyed: the actors of dead processes would be woken for it.
   auto& sim = *new world{random.next(), how.stall_chance};
   sim.verbose(order.verbose);
-  return (new background_run{sim, how, order.work_dir})->run();
+  // Seeds run side by side, and would remove each other's backups.
+  auto path = order.work_dir / std::to_string(order.seed);
+  std::filesystem::create_directories(path);
+  return (new background_run{sim, how, path})->run();
 }
 
 } // namespace agora::simulation
