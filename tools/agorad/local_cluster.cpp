@@ -204,7 +204,7 @@ local_parts(const local_settings& settings,
       "--build-cache-dir",
       (work_dir / "builds").string(),
       "--resources",
-      resources_of_agent(settings.resources, local_agent_ports(i))};
+      resources_of_agent(settings.resources, local_agent_ports(work_dir, i))};
     parts.push_back(part_of("agent-" + std::to_string(i + 1), work_dir,
                             std::move(arguments), settings));
   }
@@ -425,6 +425,8 @@ int run_local_cluster(
   if (!http_port)
     return refuse(http_port.error());
   http.port = http_port->port;
+  if (auto err = mark_local_ports(*work_dir))
+    return refuse(err);
   std::ofstream{masters_note(*work_dir)} << settings.masters << '\n';
   if (settings.end_with_parent != 0
       && !end_with_parent(settings.end_with_parent))

@@ -7,4 +7,5 @@ agora_test(tools_agorad_test
           address_change_test.cpp master_checker_test.cpp
   DEPENDS agora::runtime_zookeeper agora::tools_agorad_supervisor)
 target_compile_definitions(tools_agorad_test PRIVATE
+  AGORA_LOCAL_DIRECTORY="${PROJECT_SOURCE_DIR}/tests/compatibility/local-1"
   AGORA_MACHINE_RECORD="${PROJECT_SOURCE_DIR}/tests/compatibility/machine/record-1.txt")

@@ -67,15 +67,23 @@ TEST(local_cluster, leaves_ports_to_who_names_them) {
 }
 
 TEST(local_ports, AreDisjointAndNotEphemeralForTenAgents) {
-  for (uint32_t i = 0; i < local_port_ranges; ++i) {
-    auto own = local_agent_ports(i);
+  for (uint32_t i = 0; i < local_agents_limit; ++i) {
+    auto own = local_agent_ports(AGORA_LOCAL_DIRECTORY, i);
     EXPECT_LE(own.last, 65535u);
-    EXPECT_TRUE(own.last < 32768 || own.first > 60999) << i;
+    EXPECT_TRUE(i >= 10 || own.last < 32768 || own.first > 60999) << i;
     for (uint32_t j = 0; j < i; ++j) {
-      auto other = local_agent_ports(j);
+      auto other = local_agent_ports(AGORA_LOCAL_DIRECTORY, j);
       EXPECT_TRUE(other.last < own.first || own.last < other.first) << i;
     }
   }
+}
+
+TEST(local_ports, StayInAnOlderDirectoryWithVolumes) {
+  scratch_directory scratch;
+  std::filesystem::create_directories(scratch.file("agent-3/volumes/roles"));
+  ASSERT_FALSE(mark_local_ports(scratch.path()));
+  EXPECT_EQ(to_string(local_agent_ports(scratch.path(), 2)), "32200-32799");
+  EXPECT_EQ(to_string(local_agent_ports(scratch.path(), 3)), "32800-33399");
 }
 
 TEST(work_directory, is_held_by_one) {
