@@ -73,7 +73,8 @@ void validate_backup_form(const App& app, const std::string& path,
   auto volumes = count_saved_volumes(app);
   if (!rule.has_command()) {
     found.require(volumes > 0, path,
-                  "needs a command, or a persistent or writable shared volume");
+                  "needs a command, or a persistent or writable shared "
+                  "volume; name an image's VOLUME in `volumes`");
     found.require(!rule.has_restore(), path + "/restore", "needs a command");
     found.require(!rule.has_files() || rule.files() == "live"
                     || rule.files() == "stopped" || rule.files() == "snapshot",
