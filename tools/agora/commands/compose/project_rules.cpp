@@ -81,15 +81,15 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
   if (!wanted && deployed == false)
     return fail(
       errc::conflict,
-      "this project runs without Docker's rules, so each restart loses what "
-      "its services have written to their images' VOLUMEs and to binds with "
+      "this project runs without Docker's rules, so no volume keeps what its "
+      "services have written to their images' VOLUMEs and to binds with "
       "files. Save that with `agora cp`, and run `agora up --docker-rules`; "
       "--docker-rules=false keeps the old rules");
   if (wanted == true && deployed == false)
     print_site_messages("warning: ",
-                        {"the restart for these rules is the last that "
-                         "loses what services have written outside of their "
-                         "volumes; `agora cp` saves it beforehand"});
+                        {"with these rules, services start without what they "
+                         "have written outside of their volumes; `agora cp` "
+                         "saves it beforehand"});
   project.options.docker_rules = wanted.value_or(true);
   return {};
 }
