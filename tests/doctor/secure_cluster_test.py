@@ -49,8 +49,10 @@ class SecureDoctorTest(TwoTenantsTest):
 
     def test_a_tenant_sees_only_the_actors_of_its_own_framework(self):
         def nodes(*address, token=None):
-            shown = self.agora("runtime", *address, "-o", "json", token=token)
-            return {one["node"] for one in json.loads(shown)["nodes"]}
+            # It exits with 1 if another test has left a dead agent.
+            shown = self.tool("runtime", *address, "-o", "json", token=token)
+            return {node["node"] for node in json.loads(shown.stdout)["nodes"]
+                    if "problem" not in node}
 
         token = self.tokens["alpha"]
         self.assertEqual(
