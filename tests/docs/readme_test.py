@@ -15,8 +15,7 @@ import unittest
 
 import images
 from cluster import BIN, eventually
-from registries import registry
-from tutorial_images import ADDRESS, SETTINGS
+from tutorial_images import ADDRESS, SETTINGS, own_registry
 from tutorial_test import BLOCK, ROOT, has_own_network
 
 DATA = "/var/lib/postgresql/data"
@@ -40,7 +39,7 @@ class ReadmeTest(unittest.TestCase):
         self.project.mkdir()
         example = re.search(r"(?s)```yaml\n(.*?)```", self.page)[1]
         (self.project / "compose.yaml").write_text(example)
-        self.enterContext(registry(self.folder, ADDRESS))
+        self.enterContext(own_registry(self.folder))
         for name, tag in re.findall(r'image: "(\w+):(\w+)"', example):
             layout = images.write_layout(self.folder / name,
                                          Cmd=["sh", "-c", STAND_INS[name]])

@@ -10,7 +10,9 @@ import images
 from real_images import directory, files, programs
 from registries import registry
 
-ADDRESS = "127.0.0.1:5000"
+# Like a public registry, it is not on loopback, which no build reaches.
+REGISTRY_HOST = "192.0.2.1"
+ADDRESS = f"{REGISTRY_HOST}:5000"
 SETTINGS = f"""[[registry]]
 prefix = "docker.io"
 location = "{ADDRESS}"
@@ -44,12 +46,19 @@ def redis():
              "Volumes": {"/data": {}}})
 
 
+def own_registry(folder):
+    """Call it only in a network of the test's own."""
+    subprocess.run(["ip", "address", "replace", REGISTRY_HOST, "dev", "lo"],
+                   check=True)
+    return registry(folder, ADDRESS)
+
+
 @contextlib.contextmanager
 def served(folder):
     """Yields a registries.conf that leads the public names to a registry."""
     # Without a history, buildah fails at a step that adds no layer.
     history = {"history": [{"created": "2026-01-01T00:00:00Z"}] * 2}
-    with registry(folder, ADDRESS):
+    with own_registry(folder):
         for name, recipe in ("python:3-slim", python), ("redis:7", redis):
             layer, config = recipe()
             layout = images.write_layout(

@@ -61,7 +61,8 @@ class TutorialTest(unittest.TestCase):
             ["unshare", "--mount", "bash"], cwd=ROOT, stdin=subprocess.PIPE,
             text=True, env={
                 **os.environ, "http_proxy": "http://127.0.0.1:0",
-                "no_proxy": "", "PATH": "/usr/bin:/bin",
+                "no_proxy": tutorial_images.REGISTRY_HOST,
+                "PATH": "/usr/bin:/bin",
                 "TMPDIR": str(self.directory / "tmp")}))
         self.type(f"mount --bind {settings} /etc/containers/registries.conf")
         self.type("trap 'kill $(jobs -p) 2>/dev/null || :; wait' EXIT\n"
