@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+// NOLINTBEGIN(*.NewDeleteLeaks): it misreads a captured std::function.
 namespace agora::backup {
 
 namespace {
@@ -159,3 +160,4 @@ void advance_schedule(backup_self self) {
 }
 
 } // namespace agora::backup
+// NOLINTEND(*.NewDeleteLeaks)

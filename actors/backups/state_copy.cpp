@@ -3,6 +3,7 @@
 #include "actors/backups/backup_state.hpp"
 #include "storage/backup/backup_draft.hpp"
 
+// NOLINTBEGIN(*.NewDeleteLeaks): it misreads a captured std::function.
 namespace agora::backup {
 
 namespace {
@@ -120,3 +121,4 @@ void copy_state(backup_self self, const state_copy& what) {
 }
 
 } // namespace agora::backup
+// NOLINTEND(*.NewDeleteLeaks)

@@ -20,6 +20,9 @@ constexpr size_t samples_limit = std::chrono::hours{1} / sample_interval;
 struct usage_history_state {
   static inline const char* name = "usage history";
 
+  /// CAF would initialize an aggregate's first member from the actor.
+  usage_history_state() = default;
+
   void add(const session::ToolResponse& response) {
     json_stream out;
     out.object().key("time").number(

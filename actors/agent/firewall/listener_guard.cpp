@@ -101,6 +101,7 @@ std::vector<bpf_insn> lookup_program(int ports, int sources) {
   auto leave_unless_in = [&](int map, sk_action verdict) {
     program.insert(
       program.end(),
+      // NOLINTNEXTLINE(misc-redundant-expression): two of these are 0.
       {{BPF_LD | BPF_DW | BPF_IMM, BPF_REG_1, BPF_PSEUDO_MAP_FD, 0, map},
        {},
        {BPF_ALU64 | BPF_MOV | BPF_X, BPF_REG_2, stack, 0, 0},

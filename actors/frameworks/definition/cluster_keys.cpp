@@ -52,10 +52,11 @@ void normalize_cluster_keys(json_value& holder, const std::string& path,
         = is_error || one["name"].text() == network::cluster_network_name;
     // Ignoring `allow` would open the service to everybody.
     for (const std::string key : {"allow", "bandwidth", "aliases"})
-      if (!holder.take(key).is_null()
-          && found.require(!is_error && key != "allow", path + "/" + key,
+      if (auto place = std::string{path}.append("/").append(key);
+          !holder.take(key).is_null()
+          && found.require(!is_error && key != "allow", place,
                            "needs the key network: cluster"))
-        found.warn_of_ignored(key, path + "/" + key,
+        found.warn_of_ignored(key, place,
                               "is ignored: it needs network: cluster");
     return;
   }

@@ -18,9 +18,9 @@ using announcer_actor = caf::typed_actor<
 struct announcer_state {
   static inline const char* name = "leader announcer";
 
-  master_actor master;
   /// Its owner withdraws the node, whether or not this actor has ended.
   std::weak_ptr<leader_publisher> publisher;
+  master_actor master;
   v1::MasterInfo info;
   std::optional<leader_record> record;
   publication_state logged;
@@ -98,7 +98,7 @@ leader_announcer::leader_announcer(const master_handles& node,
   : publisher_(std::move(publisher)),
     actor_(own_actor(node.system->spawn(
       announcer,
-      announcer_state{node.master, publisher_, std::move(info), {}, {}}))) {
+      announcer_state{publisher_, node.master, std::move(info), {}, {}}))) {
   // nop
 }
 

@@ -14,6 +14,9 @@ using session::ToolResponse;
 struct node_request_state {
   static inline const char* name = "node request";
 
+  /// CAF would initialize an aggregate's first member from the actor.
+  node_request_state() = default;
+
   peer_owner<session::ToolRequests> node;
   caf::typed_response_promise<ToolResponse> answer;
 };

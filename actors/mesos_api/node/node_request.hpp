@@ -17,6 +17,7 @@ node_request_actor spawn_node_request(caf::actor_system& system,
 
 using node_answer = std::function<void(result<session::ToolResponse>)>;
 
+// NOLINTBEGIN(*.NewDeleteLeaks): it misreads a captured std::function.
 /// What node_client::ask is for a thread, for an actor: `then` runs in `self`,
 /// once, with the answer, the node's error or errc::timeout.
 /// @param who Null for what the node itself needs to know.
@@ -37,5 +38,6 @@ void ask_node(auto* self, const peer_owner<session::ToolRequests>& node,
         then(std::move(reason));
       });
 }
+// NOLINTEND(*.NewDeleteLeaks)
 
 } // namespace agora::mesos

@@ -38,6 +38,9 @@ using hosts_actor = caf::typed_actor<
 struct hosts_state {
   static inline const char* name = "host directory";
 
+  /// CAF would initialize an aggregate's first member from the actor.
+  hosts_state() = default;
+
   bool has_log_moved(const session::MasterList& now) const {
     return now.leader() == 0 || now.leader() != now.answered_by()
            || now.term() != listed_at.term()
@@ -71,6 +74,7 @@ void end_poll(hosts_self self, std::string body) {
     self->delayed_send(self, hosts_poll_interval, caf::tick_atom::value);
 }
 
+// NOLINTBEGIN(*.NewDeleteLeaks): it misreads a captured std::function.
 /// `then` gets nothing after a failure.
 void ask_masters(
   hosts_self self, const session::ToolRequest& request,
@@ -84,6 +88,7 @@ void ask_masters(
         then(nullptr);
       });
 }
+// NOLINTEND(*.NewDeleteLeaks)
 
 session::ToolRequest request_for_masters() {
   session::ToolRequest request;

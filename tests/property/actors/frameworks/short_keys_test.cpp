@@ -84,8 +84,8 @@ TEST(ShortKeysTest, AnImageGetsTheBridgeUnlessItNeedsTheHostsNetwork) {
        {"image: i, network: host", "container: {docker: {image: i}}",
         "image: i, portDefinitions: [{name: a}]",
         "image: i, labels: {compose.project: p}",
-        "image: i, container: {docker: {parameters: [{key: net, value: "
-        "none}]}}"}) {
+        ("image: i, container: {docker: {parameters: [{key: net, value: "
+         "none}]}}")}) {
     const read_keys app{keys};
     EXPECT_THAT(app.found.errors, ::testing::IsEmpty()) << keys;
     EXPECT_FALSE(has_own_network(app.spec.app())) << keys;

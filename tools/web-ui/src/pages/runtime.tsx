@@ -56,20 +56,21 @@ function Node({of}: {of: NodeRuntime}) {
     <Warnings of={problem ? [problem] : []}/>
     <Table rows={actors} empty="No actor is shown." columns={[
       {name: "Actor", text: (actor) => actor.name},
-      figure("Waiting", "", (actor) => actor.waiting),
-      figure("Messages/s", "", (actor) => actor.messages_per_second),
-      figure("Busy", " %", (actor) => 100 * actor.busy),
-      figure("Longest turn", " ms", (actor) => actor.longest_turn_ns / 1e6),
+      figure<Actor>("Waiting", "", (actor) => actor.waiting),
+      figure<Actor>("Messages/s", "", (actor) => actor.messages_per_second),
+      figure<Actor>("Busy", " %", (actor) => 100 * actor.busy),
+      figure<Actor>("Longest turn", " ms",
+        (actor) => actor.longest_turn_ns / 1e6),
       {name: "Remark", text: remarkOn},
     ]}/>
     {lanes.length > 0 && <Table rows={lanes} empty="" columns={[
       {name: "Lane", text: (lane) => lane.name},
-      figure("Waiting", "", (lane) => lane.waiting),
-      figure("Running", "", (lane) => lane.running),
-      figure("Jobs/s", "", (lane) => lane.jobs_per_second),
-      figure("Busy", " %", (lane) => 100 * lane.busy),
-      figure("Longest job", " ms", (lane) => lane.longest_job_ns / 1e6),
-      figure("Refused", "", (lane) => lane.refused),
+      figure<Lane>("Waiting", "", (lane) => lane.waiting),
+      figure<Lane>("Running", "", (lane) => lane.running),
+      figure<Lane>("Jobs/s", "", (lane) => lane.jobs_per_second),
+      figure<Lane>("Busy", " %", (lane) => 100 * lane.busy),
+      figure<Lane>("Longest job", " ms", (lane) => lane.longest_job_ns / 1e6),
+      figure<Lane>("Refused", "", (lane) => lane.refused),
     ]}/>}
   </Card>;
 }
