@@ -255,10 +255,18 @@ void ClusterNetworkTest::take_random_step(std::mt19937& random) {
   auto id = one_of({"/a", "/b"});
   auto action = random() % 12;
   if (action < 2) {
-    put(id, one_of({"'cmd':'v1',", "'cmd':'v2',"})
-              + one_of({"'network':'cluster'", "'network':'cluster','allow':[]",
-                        "'network':'host'", "'instances':3", "'instances':0",
-                        "'canary':{'steps':[{'percent':10}]}"}));
+    auto command = one_of({"'cmd':'v1',", "'cmd':'v2',"});
+    auto change
+      = one_of({"'network':'cluster'", "'network':'cluster','allow':[]",
+                "'network':'host'", "'instances':3", "'instances':0",
+                "'canary':{'steps':[{'percent':10}]}"});
+    // Only a whole definition takes an app with `allow` off the network.
+    auto got = request(
+      "PUT",
+      "/v2/apps" + id + "?force=true"
+        + (change == "'network':'host'" ? "&partialUpdate=false" : ""),
+      "{" + command + change + "}");
+    EXPECT_EQ(got.status / 100, 2) << got.raw.body;
   } else if (action == 2) {
     request("POST", "/agora/promote" + id);
   } else if (action == 3 && random() % 3 == 0) {
