@@ -12,7 +12,7 @@ from images import write_layout
 SMALL = {"cmd": SLEEP, "cpus": 0.01, "mem": 16, "minReadySeconds": 0}
 LONG_ENV = {"TEXT": "".join(map(str, range(1500)))}
 FIXTURE = (pathlib.Path(__file__).parents[1]
-           / "compatibility/stateful/parts-1.backup")
+           / "compatibility/limits/parts-1.backup")
 
 
 class StateLimitsTest(ServicesTest):
