@@ -13,6 +13,7 @@
 #include "tools/agora/commands/volume/volume_transfers.hpp"
 
 #include <iostream>
+#include <set>
 #include <thread>
 
 namespace agora {
@@ -63,6 +64,11 @@ public:
       print_text((call_.app.dry_run ? "would restore " : "restored ") + what
                  + "\n");
     return chosen;
+  }
+
+  /// The persistence ids of the volumes that run() has restored.
+  const auto& volume_ids() const {
+    return wanted_.volumes();
   }
 
   tool_exit undo() {
@@ -288,6 +294,17 @@ struct site_restore {
   tool_exit worst = tool_exit::ok;
   /// By role and name: why it may still wait. Empty once that is reported.
   std::map<std::pair<std::string, std::string>, std::string> doubts = {};
+  /// By role and persistence id: the volumes that have got their data.
+  std::set<std::pair<std::string, std::string>> filled = {};
+
+  /// Just after a restore, a volume may still be listed as waiting: until its
+  /// agent has reported the data, or its task runs.
+  bool has_filled(const waiting_user& user) const {
+    return !user.volumes.empty()
+           && std::ranges::all_of(user.volumes, [&](const auto& id) {
+                return filled.contains({user.role, id});
+              });
+  }
 
   void give_up(const waiting_user& user, const std::string& why) {
     worst
@@ -322,17 +339,22 @@ struct site_restore {
       return;
     }
     doubt->second = flags.app.dry_run ? "" : "its backups lack that volume";
-    for (const auto& job : *jobs)
-      if (auto chosen = instance_restore{call, flags, job}.run();
-          !chosen && code_of(chosen.error()) == errc::already_exists)
+    for (const auto& job : *jobs) {
+      instance_restore instance{call, flags, job};
+      auto chosen = instance.run();
+      if (!chosen && code_of(chosen.error()) == errc::already_exists)
         leave_to_other_app(user, text_of(chosen.error()));
       else if (!chosen)
         give_up(user, text_of(chosen.error()));
-      else if (chosen->has_id())
+      else if (chosen->has_id()) {
         restored.emplace_back(
           json_object{{"app", user.app},
                       {"role", user.role},
                       {"backup", *parse_json(to_json(*chosen))}});
+        for (const auto& id : instance.volume_ids())
+          filled.emplace(user.role, id);
+      }
+    }
   }
 };
 
@@ -367,7 +389,8 @@ tool_exit restore_all(const tool_settings& tool, const backup_flags& flags) {
   if (site.doubts.empty() && !unanswered && !tool.json())
     print_text("no app awaits its data\n");
   for (const auto& user : find_waiting_users(tool, unanswered))
-    if (auto why = site.doubts[{user.role, user.name()}]; !why.empty())
+    if (auto why = site.doubts[{user.role, user.name()}];
+        !why.empty() && !site.has_filled(user))
       site.give_up(user, why);
   auto worst = unanswered ? report(unanswered) : site.worst;
   return tool.json() ? std::max(
