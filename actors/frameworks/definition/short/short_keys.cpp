@@ -240,10 +240,16 @@ bool defaults_to_bridge(const json_value& given, const json_value& definition) {
 }
 
 void apply_default_network(const json_value& given, json_value& definition) {
-  if (!defaults_to_bridge(given, definition))
-    return;
-  definition.set("networks", json_array(1, json_object{{"mode", bridge_mode}}));
-  if (definition["portDefinitions"].is<json_array>()
+  auto is_moved = defaults_to_bridge(given, definition);
+  if (is_moved)
+    definition.set("networks",
+                   json_array(1, json_object{{"mode", bridge_mode}}));
+  // An update finds the app on the bridge already. Its empty portDefinitions
+  // must still count, or repeating a request would add a host port.
+  auto stays = given["network"].is_null() && defaults_to_bridge(given, given)
+               && !uses_host_network(definition);
+  const auto& ports = (is_moved ? definition : given)["portDefinitions"];
+  if ((is_moved || stays) && ports.is<json_array>()
       && definition["container"]["portMappings"].is_null())
     set_nested(definition, "container.portMappings", json_array{});
 }

@@ -97,6 +97,14 @@ TEST(ShortKeysTest, AnImageGetsTheBridgeUnlessItNeedsTheHostsNetwork) {
   }
 }
 
+TEST(ShortKeysTest, TheSameRequestAddsNoPortTheSecondTime) {
+  const auto* keys = "image: i, portDefinitions: [], container: {volumes: []}";
+  const read_keys stored{keys};
+  const read_keys again{keys, &stored.spec};
+  EXPECT_TRUE(again.spec.app().port_definitions().empty());
+  EXPECT_EQ(again.text(), stored.text());
+}
+
 TEST(ShortKeysTest, InternalIsAnErrorWhereItWouldNotHold) {
   for (const std::string keys :
        {"", "network: bridge", "networks: [{name: cluster}]",
