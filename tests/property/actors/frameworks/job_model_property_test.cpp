@@ -105,6 +105,13 @@ std::string random_job_keys(std::mt19937& random) {
 }
 
 TEST(JobModelPropertyTest, BothFormsReadBackAsTheSameJob) {
+  // The short key `image` needs `network: host` to mean what no network means.
+  auto text_of_job = [](Job job) {
+    if (const auto& all = job.task().networks();
+        all.size() == 1 && all[0].mode() == "host")
+      job.mutable_task()->clear_networks();
+    return job.DebugString();
+  };
   for (uint32_t seed = 0; seed < 150; ++seed) {
     std::mt19937 random{seed};
     auto job = valid_job(job_keys(random_job_keys(random)));
@@ -112,7 +119,7 @@ TEST(JobModelPropertyTest, BothFormsReadBackAsTheSameJob) {
          {write_job(job), short_form(job),
           service::with_short_keys(short_form(job), service::job_short_keys),
           *parse_yaml(to_yaml(short_form(job)))})
-      ASSERT_EQ(valid_job(form).DebugString(), job.DebugString())
+      ASSERT_EQ(text_of_job(valid_job(form)), text_of_job(job))
         << "seed " << seed;
   }
 }
