@@ -12,6 +12,7 @@ namespace agora {
 /// mistyped setting. A test holds the programs to this list.
 inline constexpr std::array known_variables = std::to_array<std::string_view>({
   // settings of several programs
+  "AGORA_ALLOW_METADATA",
   "AGORA_CONFIG",
   "AGORA_CONTEXT",
   "AGORA_END_WITH_PARENT",
