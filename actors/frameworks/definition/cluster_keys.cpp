@@ -50,11 +50,12 @@ void normalize_cluster_keys(json_value& holder, const std::string& path,
     for (const auto& one : holder["networks"].items())
       is_error
         = is_error || one["name"].text() == network::cluster_network_name;
-    // Ignoring `allow` would open the service to everybody.
+    // Ignoring `allow` would open the service to everybody, unless it says so.
+    auto admits_all = to_json(holder["allow"]) == R"(["*"])";
     for (const std::string key : {"allow", "bandwidth", "aliases"})
       if (auto place = std::string{path}.append("/").append(key);
           !holder.take(key).is_null()
-          && found.require(!is_error && key != "allow", place,
+          && found.require(!is_error && (key != "allow" || admits_all), place,
                            "needs the key network: cluster"))
         found.warn_of_ignored(key, place,
                               "is ignored: it needs network: cluster");

@@ -84,7 +84,7 @@ protected:
 };
 
 TEST_F(ClusterNetworkTest, OtherAppsHaveNoKeys) {
-  put("/web", "'cmd':'x','allow':[]");
+  put("/web", "'cmd':'x','allow':['*']");
   // An operator's own CNI network may have that name.
   const auto part = "/" + std::string(62, 'a');
   put(part + part + part, "'cmd':'x','networks':[{'name':'cluster'}]");
