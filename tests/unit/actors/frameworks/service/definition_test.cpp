@@ -130,7 +130,7 @@ TEST_F(DefinitionTest, AnExecutorGetsTheCommandAndTheContainer) {
     {"'cmd':null", "value: 'exec \\'/e\\''"},
     {"'args':['a b']", "value: 'exec \\'/e\\' \\'a b\\''"},
     {"'executor':'./e','cmd':'a b'", "chmod ug+rx \\'./e\\' && exec \\'./e\\' a b'"},
-    {"'container':{'docker':{'image':'i'}}", "force_pull_image: false } } type: CUSTOM"},
+    {"'container':{'docker':{'image':'i'}}", "needs_mounts: false } } type: CUSTOM"},
     {"'executorResources':{'mem':77}", "scalar { value: 77 }"},
     {"'executorResources':{}", "warning /executorResources/disk"},
     {"'files':[{'path':'f','content':''}]", "error /executor"}});
