@@ -358,6 +358,7 @@ Run:
     reason: text
     exitCode: signed
     parameters: {map: text}
+    restores: {keys: {backup: text, transfer: text, returns: flag}}
     plannedAt: time
     createdAt: time
     retriedAt: time

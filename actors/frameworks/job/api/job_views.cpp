@@ -6,6 +6,7 @@
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/job/state/succeeded_times.hpp"
 #include "actors/frameworks/kit/api_event.hpp"
+#include "runtime/contract/backup_jobs.hpp"
 
 #include <algorithm>
 
@@ -169,9 +170,23 @@ void put_outputs(json_value& view, const Run& run) {
     view.set("missingInputs", parameters_view(run.missing_inputs()));
 }
 
+/// A viewer reads no parameter, but must see what has become of a restore.
+void put_restore(json_value& view, const Run& run) {
+  if (view["job"].text().find(backup_jobs::restore) == std::string::npos)
+    return;
+  auto given = [&](const char* name) {
+    auto found = run.parameters().find(name);
+    return found == run.parameters().end() ? "" : found->second;
+  };
+  view.set("restores", json_object{{"backup", given("BACKUP")},
+                                   {"transfer", given("TRANSFER")},
+                                   {"returns", !given("RETURNS").empty()}});
+}
+
 json_value full_run_view(const job_call& call, const Run& run) {
   auto view = run_view(call, run);
   view.set("parameters", parameters_view(run.parameters()));
+  put_restore(view, run);
   put_outputs(view, run);
   view.set("frameworkId", call.view.framework_id);
   view.set("attempts", to_json_array(run.attempts(), attempt_view));

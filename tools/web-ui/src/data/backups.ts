@@ -65,9 +65,9 @@ let followed = {id: "", phase: ""};
  */
 export async function followRestore(app: JobKey, id: string, operate: boolean) {
   const url = jobsUrl("runs", {...app, id});
-  const [{parameters = {}, createdAt}, flow, all] = await Promise.all(
+  const [{restores, createdAt}, flow, all] = await Promise.all(
     [get<Run>(url), get<Workflow>(`${url}/workflow`), loadTransfers()]);
-  const item = all.find((one) => one.transfer.id === parameters.TRANSFER);
+  const item = all.find((one) => one.transfer.id === restores?.transfer);
   const {phase = "DONE", failure, proof} = item?.transfer ?? {};
   const hasFailed = flow.state === "FAILED";
   const hurry = (path: string) => operate && send("DELETE", path).catch(String);
@@ -85,10 +85,10 @@ export async function followRestore(app: JobKey, id: string, operate: boolean) {
       hasFailed ? flow.reason : failure}`]
       : flow.state === "RUNNING" ? ["in progress", "Its job runs."]
         : hasFailed ? ["failed", flow.reason]
-          : parameters.TRANSFER && !item
+          : !restores || (restores.transfer && !item)
             ? ["unknown", "The masters no longer list it; see the timeline."]
-            : parameters.RETURNS && !proof ? ["failed", `${app.id} does not `
+            : restores.returns && !proof ? ["failed", `${app.id} does not `
               + "work on the restored data, and the old is gone."]
               : ["succeeded", "The backup was restored."];
-  return {state, text, createdAt, backup: parameters.BACKUP ?? ""};
+  return {state, text, createdAt, backup: restores?.backup ?? ""};
 }

@@ -29,6 +29,7 @@ export interface Run extends Timed {
   cause?: string;
   reason?: string;
   parameters?: Record<string, string>;
+  restores?: {backup: string, transfer: string, returns: boolean};
   outputs?: Record<string, string>;
   missingInputs?: Record<string, string>;
   backfill?: string;
