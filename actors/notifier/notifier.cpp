@@ -27,7 +27,7 @@ struct notifier_state {
 
   notifier_options options;
   notifier_machine machine{false};
-  /// Of the round under way.
+  /// What the current round has read so far.
   round_facts facts;
   job_lane readings{"health readings", notifier_lane_limits};
   job_lane messages{"notifications", notifier_lane_limits};

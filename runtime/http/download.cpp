@@ -63,7 +63,7 @@ status download(const std::string& url, int file) {
   set(CURLOPT_URL, url.c_str());
   // Also for redirects: a server must not lead to a local file.
   set(CURLOPT_PROTOCOLS_STR, "http,https");
-  // Whoever is on the path could replace a program that comes without TLS.
+  // Without TLS, a man in the middle could replace the downloaded program.
   if (ascii_lower(url).starts_with("https:"))
     set(CURLOPT_REDIR_PROTOCOLS_STR, "https");
   set(CURLOPT_FOLLOWLOCATION, 1L);

@@ -8,7 +8,7 @@ namespace agora::firewall {
 
 namespace {
 
-/// A cloud gives the machine's credentials and user data to whoever asks from
+/// A metadata service gives the machine's credentials to any client that has
 /// its address, so a site that fetches a visitor's URL would pass them on. Most
 /// clouds use a link-local address; the other two are Alibaba's and Azure's.
 /// The same addresses serve DNS and time.

@@ -168,7 +168,7 @@ private:
         add("discovery", url, ticket(services));
   }
 
-  /// Whoever has chosen the address gets it, so it only reads.
+  /// Read-only, because it goes to an address that the framework chose.
   result<std::string> ticket(const session::FrameworkSummary& framework) {
     return is_secure_ ? ticket_for(reader_, framework, true)
                       : result<std::string>{std::string{}};

@@ -55,7 +55,7 @@ struct hosts_state {
   /// The masters' answer after the lists were last read.
   session::MasterList listed_at;
   hosts_time lists_expire;
-  // Of the poll under way.
+  // The state of the current poll.
   hosts_time began;
   bool lists_agents = false;
 };
