@@ -89,7 +89,9 @@ class ComposeTest(unittest.TestCase):
         page = (ROOT / "docs/running/compose.md").read_text()
         (self.directory / "compose.yaml").write_text(first_example(page))
         releases = ""
-        for commands, shown in BLOCK.findall(page):
+        # That section's commands need a project of an older release.
+        ordinary, _ = page.split("## Older projects")
+        for commands, shown in BLOCK.findall(ordinary):
             output = self.type(commands, int("exits with 1" in commands))
             self.assertIsNone(first_missing_line(shown, output), output)
             releases += self.type("curl -sf 127.0.0.1:3000 || :")
