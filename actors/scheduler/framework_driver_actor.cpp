@@ -17,6 +17,7 @@ namespace {
 
 using self_ptr = framework_driver_ptr;
 using open_body = framework_driver_state::open_body;
+using v1::scheduler::Call;
 using v1::scheduler::Event;
 
 /// Bodies leave when the mailbox is empty of what came before, so that calls
@@ -69,7 +70,7 @@ void flush(self_ptr self) {
   };
   for (auto& call : state.machine->take_calls()) {
     make_room(call.ByteSizeLong());
-    if (call.type() == v1::scheduler::Call::SUBSCRIBE) {
+    if (call.type() == Call::SUBSCRIBE) {
       body.set_driver(state.desk->client());
       body.set_returns(state.machine->was_subscribed());
       if (state.machine->pipelines_updates())
@@ -117,24 +118,27 @@ void event_answered(self_ptr self, const std::shared_ptr<open_body>& body) {
 }
 
 /// Hands an event to the scheduler; `body` is the one it came in, if any.
-void hand_over(self_ptr self, Event event, std::shared_ptr<open_body> body) {
+void hand_over(self_ptr self, Event&& event, std::shared_ptr<open_body> body) {
   auto& state = self->state;
-  auto type = Event::Type_Name(event.type());
-  auto acknowledgement = state.machine->acknowledgement_of(event);
+  auto type = event.type();
+  // Shared, since CAF moves a handler several times, and a Call is large.
+  std::shared_ptr<Call> acknowledgement;
+  if (auto call = state.machine->acknowledgement_of(event))
+    acknowledgement = std::make_shared<Call>(std::move(*call));
   ++state.handed;
   self->request(state.scheduler, state.limits.handler_timeout, std::move(event))
     .then(
       [self, body, acknowledgement] {
         ++self->state.handled;
         if (acknowledgement)
-          self->state.machine->acknowledge(*acknowledgement);
+          self->state.machine->acknowledge(std::move(*acknowledgement));
         event_answered(self, body);
       },
       [self, body, type, handled = state.handled](const caf::error& reason) {
         // If it has ended, scheduler_down hears of it.
         if (reason != caf::sec::request_receiver_down)
           logfmt::warn(
-            "scheduler did not handle an event type={} reason=\"{}\"", type,
+            "scheduler did not handle an event type={} reason=\"{}\"", Event::Type_Name(type),
             reason == caf::sec::request_timeout ? "it took too long"
                                                 : describe(reason));
         // The parent starts another, unless this one is only slow.
@@ -165,12 +169,12 @@ void hand_over_waiting(self_ptr self) {
   while (!state.waiting.empty()) {
     if (state.scheduler && state.handed >= state.limits.handed_events)
       return;
-    auto [event, body] = std::move(state.waiting.front());
-    state.waiting.pop_front();
+    auto& [event, body] = state.waiting.front();
     if (state.scheduler)
       hand_over(self, std::move(event), std::move(body));
     else
       event_handled(body); // Nobody is left who would.
+    state.waiting.pop_front();
   }
 }
 
@@ -273,7 +277,7 @@ caf::result<void> receive(self_ptr self, session::MasterToScheduler& events) {
   for (auto& refused : events.refused()) {
     state.machine->refused(refused);
     logfmt::error("call refused by the master type={} code={} reason=\"{}\"",
-                  v1::scheduler::Call::Type_Name(refused.type()),
+                  Call::Type_Name(refused.type()),
                   refused.code(), refused.text());
   }
   keep_id(self);

@@ -7,11 +7,11 @@
 #include "actors/scheduler/state_desk.hpp"
 #include "actors/session/master_sessions.hpp"
 #include "actors/session/send_backlog.hpp"
-#include "runtime/base/compact_queue.hpp"
 #include "runtime/base/wakeup_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -71,7 +71,7 @@ struct framework_driver_state {
   /// Events that the scheduler gets when it has handled earlier ones. The
   /// master's are bounded by the session's window, the driver's own by the
   /// offers and tasks that it keeps.
-  compact_queue<waiting_event> waiting;
+  std::deque<waiting_event> waiting;
   /// Events that the scheduler has and has not handled yet.
   size_t handed = 0;
   /// Events that it has handled in time.
