@@ -278,7 +278,8 @@ configure_task(const v1::FrameworkInfo& framework,
   config.gpus = gpus;
   if (!task.resources().empty())
     config.role = task.resources(0).allocation_info().role();
-  config.options = options_of(task.container());
+  if (task.has_container())
+    config.options = options_of(task.container());
   config.resources
     = resources_of(v1::ExecutorInfo::default_instance(), {&task});
   config.streams = task.streams();

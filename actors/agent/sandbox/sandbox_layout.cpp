@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 
@@ -9,10 +11,17 @@ namespace agora {
 
 namespace {
 
-bool is_plain(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
-         || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
-}
+constexpr auto plain_bytes = [] {
+  std::array<bool, 256> table{};
+  for (int c = 0; c < 128; ++c)
+    table[c] = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
+               || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
+  return table;
+}();
+
+constexpr auto is_plain = [](unsigned char c) {
+  return plain_bytes[c];
+};
 
 /// FNV-1a, 64 bits: the same name in every process and version.
 uint64_t hash_of(std::string_view text) {
@@ -51,8 +60,11 @@ std::filesystem::path run_directory(const std::filesystem::path& work_dir) {
 }
 
 std::string path_element(std::string_view id) {
-  std::string name;
-  for (size_t at = 0; at < id.size(); ++at) {
+  // Most ids are plain throughout, and are copied at once.
+  auto plain = id.starts_with('.') ? id.begin()
+                                   : std::ranges::find_if_not(id, is_plain);
+  std::string name{id.begin(), plain};
+  for (size_t at = name.size(); at < id.size(); ++at) {
     auto c = id[at];
     if (is_plain(c) && !(at == 0 && c == '.')) {
       name += c;
