@@ -17,6 +17,12 @@ bool api_call::flag(std::string_view name, bool by_default) const {
 
 status check_flags(const http_fields& query,
                    std::initializer_list<const char*> names) {
+  // The masters' routes spell it dry_run. To ignore that would apply a change.
+  for (const auto& [name, value] : query)
+    if (auto lower = ascii_lower(name);
+        name != "dryRun"
+        && (lower == "dryrun" || lower == "dry_run" || lower == "dry-run"))
+      return fail(errc::invalid_argument, "write dryRun in place of " + name);
   for (const auto* name : names) {
     auto value = ascii_lower(field_value(query, name));
     // Marathon's UI sends "scale=". An empty dryRun must not apply a change.

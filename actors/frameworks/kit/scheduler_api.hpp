@@ -123,7 +123,8 @@ struct hosted_scheduler {
   std::unique_ptr<scheduler_api> api;
 };
 
-/// Fails if one of these parameters is neither true nor false.
+/// Fails if one of these parameters is neither true nor false, or if dryRun is
+/// misspelled.
 status check_flags(const http_fields& query,
                    std::initializer_list<const char*> names);
 

@@ -65,6 +65,8 @@ TEST_F(RoutesTest, BadRequestsSayWhyAndChangeNothing) {
   };
   const std::vector<refused> all{
     {"DELETE", "/v2/apps/g/web?dryRun=", "", 400, "true or false"},
+    {"DELETE", "/v2/apps/g/web?dry_run=true", "", 400, "write dryRun"},
+    {"DELETE", "/v2/apps/g/web?dryrun=true", "", 400, "write dryRun"},
     {"DELETE", "/v2/apps/g/web?rollbackAfter=nan", "", 400, "from 0.001"},
     {"PUT", "/v2/apps/g/web", "{'version':'1'}", 404, "in version 1"},
     {"PUT", "/v2/apps", "{}", 422, "must be an array"},
