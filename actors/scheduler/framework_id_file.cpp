@@ -90,6 +90,8 @@ status keep_framework_id(framework_options& options, const path& file) {
   // Better now than when the master has made room for a framework.
   if (::access(folder_of(file).c_str(), W_OK | X_OK) != 0)
     return cannot("write", file);
+  // A supervisor's restart or a reboot must not end its tasks and its state.
+  options.on_interrupt = interrupt_policy::leave;
   options.driver.info.clear_id();
   if (!known->empty())
     options.driver.info.mutable_id()->set_value(*known);

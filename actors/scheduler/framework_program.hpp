@@ -57,7 +57,7 @@ void add_framework_options(command& cmd, framework_options& options);
 /// ended in whatever way: reads its id from `file` into options.driver.info,
 /// which has none after this if the framework is new; has the driver store the
 /// id there before the scheduler hears of it; and removes the file once the
-/// framework was torn down.
+/// framework was torn down. Sets options.on_interrupt to `leave`.
 /// @returns errc::io_failed or errc::store_corrupt, with the file's name.
 status keep_framework_id(framework_options& options,
                          const std::filesystem::path& file);

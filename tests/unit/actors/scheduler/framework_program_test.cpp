@@ -77,6 +77,12 @@ TEST_F(FrameworkIdFile, IsThereForTheNextProcessUntilTheFrameworkIsOver) {
   EXPECT_FALSE(keep_({})) << "there is none any more, as wished";
 }
 
+TEST_F(FrameworkIdFile, KeepsASignalFromTearingTheFrameworkDown) {
+  framework_options options;
+  EXPECT_FALSE(keep_framework_id(options, path_));
+  EXPECT_EQ(options.on_interrupt, interrupt_policy::leave);
+}
+
 TEST_F(FrameworkIdFile, DraftOfAProcessThatWasKilledDoesNoHarm) {
   write("f1\n");
   std::ofstream{path_ + ".new"} << "f2-and-mo";
