@@ -3,6 +3,7 @@
 # Each folder below is one target.
 add_subdirectory(agent)
 add_subdirectory(allocator)
+add_subdirectory(discovery)
 add_subdirectory(frameworks)
 add_subdirectory(master)
 add_subdirectory(replication)

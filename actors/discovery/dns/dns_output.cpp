@@ -20,6 +20,21 @@ namespace agora::discovery {
 
 namespace {
 
+/// @param tenants See dns_options.
+bool serves_tenant(const std::vector<std::string>& tenants,
+                   const std::string& tenant) {
+  return tenants.empty() || tenant.empty()
+         || std::ranges::any_of(tenants, [&](const std::string& role) {
+              return is_within_role(tenant, role);
+            });
+}
+
+/// The host follower's jobs share it, and may outlive the output.
+struct served_names {
+  std::mutex mutex;
+  name_table names;
+};
+
 class dns_output final : public output {
 public:
   explicit dns_output(const dns_options& options)
@@ -47,13 +62,13 @@ public:
     return {};
   }
 
-  void follow_hosts(scheduler_urls_ptr urls) {
-    hosts_ = std::make_unique<host_follower>(host_follower::options{
-      std::move(urls), std::bind_front(&dns_output::is_served, this),
-      [this](host_kind which, const host_records& records) {
-        const std::lock_guard guard{mutex_};
-        names_.put_hosts(which, records);
-      }});
+  void follow_hosts(caf::actor_system& system, scheduler_urls_ptr urls) {
+    auto put = [served = served_](host_kind kind, const host_records& records) {
+      const std::lock_guard guard{served->mutex};
+      served->names.put_hosts(kind, records);
+    };
+    hosts_ = spawn_host_follower(
+      system, {std::move(urls), std::bind_front(serves_tenant, tenants_), put});
   }
 
   void stop() override {
@@ -71,30 +86,25 @@ public:
 
   output_report sync(const output_batch& batch, steady_time now) override {
     for (const auto& [name, changed] : batch.pools) {
-      auto served = changed && is_served(changed->tenant) ? changed : nullptr;
-      const std::lock_guard guard{mutex_};
-      names_.put(name, served);
+      auto served = changed && serves_tenant(tenants_, changed->tenant)
+                      ? changed
+                      : nullptr;
+      const std::lock_guard guard{served_->mutex};
+      served_->names.put(name, served);
       answers_.put(name, served);
     }
-    const std::lock_guard guard{mutex_};
+    const std::lock_guard guard{served_->mutex};
     is_loaded_ = true;
     return answers_.review(batch.draining, now);
   }
 
 private:
-  bool is_served(const std::string& tenant) const {
-    return tenants_.empty() || tenant.empty()
-           || std::ranges::any_of(tenants_, [&](const std::string& role) {
-                return is_within_role(tenant, role);
-              });
-  }
-
   dns_lookup find(const std::string& name) {
-    const std::lock_guard guard{mutex_};
+    const std::lock_guard guard{served_->mutex};
     if (!is_loaded_)
       return {dns_lookup::outcome::not_loaded};
     std::string pool_name;
-    auto found = names_.find(name, random_, &pool_name);
+    auto found = served_->names.find(name, random_, &pool_name);
     if (!found.records.empty() && !pool_name.empty()) {
       answered_at_ = std::chrono::steady_clock::now();
       answers_.answered(pool_name, answered_at_);
@@ -106,20 +116,21 @@ private:
   std::vector<std::string> tenants_;
   /// Only the server's thread uses it.
   source_filter sources_;
-  std::mutex mutex_;
-  name_table names_;
+  /// Its mutex also guards the next four.
+  std::shared_ptr<served_names> served_ = std::make_shared<served_names>();
   answer_table answers_;
   steady_time answered_at_;
   bool is_loaded_ = false;
   std::mt19937_64 random_{std::random_device{}()};
-  /// Last, because their threads use the rest until they are destroyed.
-  std::unique_ptr<host_follower> hosts_;
+  owned_actor hosts_;
+  /// Last, because its thread uses the rest until it is destroyed.
   std::unique_ptr<dns_server> server_;
 };
 
 } // namespace
 
-result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+result<std::unique_ptr<output>> make_dns_output(caf::actor_system& system,
+                                                const node_address& listen,
                                                 const dns_options& options,
                                                 scheduler_urls_ptr schedulers) {
   auto listener = tcp_listen(listen.host, listen.port);
@@ -130,7 +141,7 @@ result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
                              ascii_lower(options.domain)))
     return err;
   if (schedulers)
-    made->follow_hosts(std::move(schedulers));
+    made->follow_hosts(system, std::move(schedulers));
   logfmt::info("dns up listen={} domain={}",
                to_string(node_address{listen.host, listener->port}),
                options.domain);

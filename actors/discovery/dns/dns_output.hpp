@@ -6,6 +6,8 @@
 #include "actors/discovery/scheduler_urls.hpp"
 #include "runtime/messaging/address.hpp"
 
+#include <caf/fwd.hpp>
+
 #include <filesystem>
 
 namespace agora::discovery {
@@ -25,7 +27,8 @@ struct dns_options {
 /// @param schedulers The URLs that are asked for masters, agents and
 /// frameworks. May be null.
 /// @returns the errors of tcp_listen and dns_server::start.
-result<std::unique_ptr<output>> make_dns_output(const node_address& listen,
+result<std::unique_ptr<output>> make_dns_output(caf::actor_system& system,
+                                                const node_address& listen,
                                                 const dns_options& options,
                                                 scheduler_urls_ptr schedulers);
 

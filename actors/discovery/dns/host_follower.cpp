@@ -2,42 +2,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/discovery/dns/host_follower.hpp"
 
+#include "actors/discovery/dns/host_machine.hpp"
 #include "actors/discovery/source/host_resolver.hpp"
 #include "runtime/base/logfmt.hpp"
-#include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/kept_connections.hpp"
+#include "runtime/workers/run_job.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace agora::discovery {
 
 namespace {
 
 constexpr std::chrono::seconds hosts_interval{1};
-constexpr size_t failures_before_warning = 10;
-
-result<json_value> fetch_hosts(const std::string& url,
-                               const std::stop_token& stop) {
-  http_client_options options;
-  options.timeout = std::chrono::seconds{3};
-  options.body_bytes = size_t{64} << 20;
-  options.is_replaced = [&stop] {
-    return stop.stop_requested();
-  };
-  auto response = http_exchange_on_kept_connection(
-    {"GET", url + "/agora/hosts", {}, {}, {}}, with_credentials(options));
-  if (!response)
-    return response.error();
-  if (response->status != 200)
-    return fail(errc::unreachable,
-                "status " + std::to_string(response->status));
-  auto hosts = parse_json(response->body);
-  if (hosts && (*hosts)["masters"].items().empty())
-    return fail(errc::malformed_message, "the answer names no master");
-  return hosts;
-}
+constexpr std::array host_kinds{host_kind::master, host_kind::agent,
+                                host_kind::framework};
 
 /// @param index The entry's place in its list.
 void add_host(host_kind kind, size_t index, const json_value& entry,
@@ -73,55 +55,30 @@ const char* list_key(host_kind kind) {
   return kind == host_kind::agent ? "agents" : "frameworks";
 }
 
-} // namespace
-
-host_follower::host_follower(options with) : options_(std::move(with)) {
-  threads_.emplace_back(std::bind_front(&host_follower::poll, this));
-  for (auto kind : {host_kind::master, host_kind::agent, host_kind::framework})
-    threads_.emplace_back(std::bind_front(&host_follower::resolve, this, kind));
+result<host_list> read_hosts(std::string text, const host_list& known) {
+  if (known && known->text == text)
+    return known;
+  auto hosts = parse_json(text);
+  if (!hosts)
+    return hosts.error();
+  if ((*hosts)["masters"].items().empty())
+    return fail(errc::malformed_message, "the answer names no master");
+  return std::make_shared<const hosts_answer>(
+    hosts_answer{std::move(text), std::move(*hosts)});
 }
 
-void host_follower::poll(const std::stop_token& stop) {
-  size_t next = 0;
-  size_t failures = 0;
-  do {
-    auto urls = options_.urls->get();
-    if (urls.empty())
-      continue;
-    const auto& url = urls[next % urls.size()];
-    if (auto hosts = fetch_hosts(url, stop)) {
-      failures = 0;
-      const std::lock_guard guard{mutex_};
-      hosts_ = std::make_shared<json_value>(std::move(*hosts));
-      fetched_.notify_all();
-    } else {
-      ++next;
-      if (++failures == failures_before_warning)
-        logfmt::warn("dns names of masters, agents and frameworks not updated "
-                     "url={} reason={}",
-                     url, text_of(hosts.error()));
-    }
-  } while (sleep_unless_stopped(stop, hosts_interval));
-}
-
-void host_follower::resolve(host_kind kind, const std::stop_token& stop) {
-  host_resolver resolver;
-  std::shared_ptr<const json_value> hosts;
-  std::optional<host_records> served;
-  auto take_next = [&] {
-    std::unique_lock lock{mutex_};
-    return fetched_.wait(lock, stop, [&] {
-      return std::exchange(hosts, hosts_) != hosts_;
-    });
-  };
-  while (!stop.stop_requested() && take_next()) {
+/// Makes the records of one kind of host. Only one job uses it at a time.
+struct record_maker {
+  status update(host_kind kind, const json_value& hosts,
+                const host_follower_options& options,
+                const std::stop_token& stop) {
     host_records records;
-    const auto& entries = (*hosts)[list_key(kind)].items();
+    const auto& entries = hosts[list_key(kind)].items();
     for (size_t i = 0; i < entries.size(); ++i) {
       if (stop.stop_requested())
-        return;
+        return {};
       const auto& host = entries[i]["host"].text();
-      if (host.empty() || !options_.is_served(entries[i]["tenant"].text()))
+      if (host.empty() || !options.is_served(entries[i]["tenant"].text()))
         continue;
       const auto& address
         = resolver.address_of(host, std::chrono::steady_clock::now());
@@ -129,8 +86,115 @@ void host_follower::resolve(host_kind kind, const std::stop_token& stop) {
         add_host(kind, i, entries[i], address, records);
     }
     if (served != records)
-      options_.put(kind, served.emplace(std::move(records)));
+      options.put(kind, served.emplace(std::move(records)));
+    return {};
   }
+
+  host_resolver resolver;
+  std::optional<host_records> served;
+};
+
+using hosts_actor = caf::typed_actor<
+  // INTERNAL: time to poll.
+  caf::reacts_to<caf::tick_atom>>;
+
+struct hosts_state {
+  static inline const char* name = "dns hosts";
+
+  struct host_lookups {
+    std::shared_ptr<record_maker> maker = std::make_shared<record_maker>();
+    job_lane lane{"dns host lookups", {.waiting = 1}};
+  };
+
+  host_follower_options options;
+  host_machine machine;
+  job_lane polls{"dns host polls", {.waiting = 1}};
+  /// Each kind has a lane, so that the slow lookup of a framework's host cannot
+  /// delay a new leader.
+  std::map<host_kind, host_lookups> lookups;
+};
+
+using hosts_self = hosts_actor::stateful_pointer<hosts_state>;
+
+void look_up_hosts(hosts_self self, host_kind kind) {
+  auto& state = self->state;
+  if (!state.machine.begin_lookup(kind, self->clock().now()))
+    return;
+  auto& [maker, lane] = state.lookups[kind];
+  run_job(
+    self, lane,
+    [kind, maker = maker, hosts = state.machine.hosts(),
+     options = state.options](const std::stop_token& stop) {
+      return maker->update(kind, hosts->json, options, stop);
+    },
+    [self, kind](const status&) {
+      self->state.machine.end_lookup(kind, self->clock().now());
+      look_up_hosts(self, kind);
+    });
+}
+
+void end_hosts_poll(hosts_self self, const std::string& url,
+                    const result<host_list>& hosts) {
+  if (hosts) {
+    self->state.machine.fetched(*hosts);
+    for (auto kind : host_kinds)
+      look_up_hosts(self, kind);
+  } else if (self->state.machine.fetch_failed()) {
+    logfmt::warn("dns names of masters, agents and frameworks not updated "
+                 "url={} reason={}",
+                 url, text_of(hosts.error()));
+  }
+  self->delayed_send(self, hosts_interval, caf::tick_atom::value);
+}
+
+void poll_hosts(hosts_self self) {
+  auto& state = self->state;
+  auto urls = state.options.urls->get();
+  if (urls.empty())
+    return self->delayed_send(self, hosts_interval, caf::tick_atom::value);
+  const auto& url = state.machine.choose(urls);
+  run_job(
+    self, state.polls,
+    [url, fetch = state.options.fetch, known = state.machine.hosts()](
+      const std::stop_token& stop) -> result<host_list> {
+      auto text = fetch(url, stop);
+      return text ? read_hosts(std::move(*text), known) : text.error();
+    },
+    std::bind_front(end_hosts_poll, self, url));
+}
+
+hosts_actor::behavior_type host_follower(hosts_self self,
+                                         host_follower_options options) {
+  self->state.options = std::move(options);
+  poll_hosts(self);
+  return {[self](caf::tick_atom) {
+    poll_hosts(self);
+  }};
+}
+
+} // namespace
+
+result<std::string> fetch_hosts(const std::string& url,
+                                const std::stop_token& stop) {
+  http_client_options options;
+  options.timeout = std::chrono::seconds{3};
+  options.body_bytes = size_t{64} << 20;
+  options.is_replaced = [&stop] {
+    return stop.stop_requested();
+  };
+  auto response = http_exchange_on_kept_connection(
+    {"GET", url + "/agora/hosts", {}, {}, {}}, with_credentials(options));
+  if (!response)
+    return response.error();
+  if (response->status != 200)
+    return fail(errc::unreachable,
+                "status " + std::to_string(response->status));
+  return std::move(response->body);
+}
+
+owned_actor spawn_host_follower(caf::actor_system& system,
+                                host_follower_options options) {
+  return own_actor(system.spawn(host_follower, std::move(options)));
 }
 
 } // namespace agora::discovery

@@ -96,8 +96,8 @@ result<running_node> start_discovery(const discovery_node_settings& settings,
                         : options.error();
   auto link = std::make_shared<https::link_slot>();
   auto requests = make_access_log(settings, work_dir);
-  auto outputs = stored ? make_discovery_outputs(settings, work_dir, link,
-                                                 options->sources, requests)
+  auto outputs = stored ? make_discovery_outputs(
+                   system, settings, work_dir, link, options->sources, requests)
                         : stored.error();
   if (!outputs)
     return outputs.error();

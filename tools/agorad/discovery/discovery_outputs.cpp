@@ -245,8 +245,8 @@ make_access_log(const discovery_node_settings& settings,
 }
 
 result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
-  const discovery_node_settings& settings, const fs::path& work_dir,
-  const std::shared_ptr<https::link_slot>& masters,
+  caf::actor_system& system, const discovery_node_settings& settings,
+  const fs::path& work_dir, const std::shared_ptr<https::link_slot>& masters,
   const std::vector<discovery::scheduler_urls_ptr>& sources,
   const std::shared_ptr<discovery::access_log>& requests) {
   stop_unwanted_proxies(settings, work_dir);
@@ -273,7 +273,7 @@ result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
     auto options = settings.dns;
     options.sources_file = sources_file;
     add(
-      discovery::make_dns_output(*settings.dns_listen, options,
+      discovery::make_dns_output(system, *settings.dns_listen, options,
                                  sources.empty() ? nullptr : sources.front()));
   }
   if (!bad && settings.uses_haproxy()) {

@@ -21,7 +21,7 @@ make_access_log(const discovery_node_settings& settings,
 /// locked `work_dir`, because they adopt the proxies that run there.
 /// @param masters Where the proxies of a secure cluster get certificates.
 result<std::vector<std::shared_ptr<discovery::output>>> make_discovery_outputs(
-  const discovery_node_settings& settings,
+  caf::actor_system& system, const discovery_node_settings& settings,
   const std::filesystem::path& work_dir,
   const std::shared_ptr<https::link_slot>& masters,
   const std::vector<discovery::scheduler_urls_ptr>& sources,
