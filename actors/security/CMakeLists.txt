@@ -3,7 +3,8 @@
 # What every secure server runs: certificates, token checks and the audit.
 agora_library(actors/security ACTORS
   SOURCES certificate_keeper.cpp http_certificate_flags.cpp key_follower.cpp
-          master_link.cpp node_security.cpp secure_server.cpp server_flags.cpp
+          master_link.cpp node_security.cpp secure_server.cpp security_actor.cpp
+          server_flags.cpp
   DEPENDS agora::actors_client agora::runtime_node agora::runtime_security)
 target_compile_options(agora_actors_security PRIVATE ${AGORA_COLD_CODE})
 

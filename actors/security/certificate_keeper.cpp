@@ -143,32 +143,20 @@ status certificate_keeper::take(const session::IssuedCertificate& issued) {
   return {};
 }
 
-status certificate_keeper::renew(wall_time now) {
-  std::unique_lock lock{inbox_->mutex};
-  if (now >= renew_at_ && !inbox_->answer) {
-    lock.unlock();
-    renew_at_ = now + std::chrono::seconds{15};
-    issue_(request(),
-           [box = inbox_](result<session::IssuedCertificate> issued) {
-             const std::lock_guard guard{box->mutex};
-             box->answer.emplace(std::move(issued));
-             box->filled.notify_one();
-           });
-    // Most answers come at once, and need not wait for the next refresh.
-    lock.lock();
-    inbox_->filled.wait_for(lock, std::chrono::milliseconds{100}, [this] {
-      return inbox_->answer.has_value();
-    });
+void certificate_keeper::refresh(
+  wall_time now,
+  const std::optional<result<session::IssuedCertificate>>& answer,
+  const receiver& done) {
+  constexpr std::chrono::seconds retry_interval{15};
+  status problem;
+  if (!flags_.tls_cert.empty()) {
+    problem = load_site_files();
+  } else if (answer) {
+    problem = *answer ? take(**answer) : answer->error();
+  } else if (is_due(now)) {
+    renew_at_ = now + retry_interval;
+    issue_(request(), done);
   }
-  auto answer = std::exchange(inbox_->answer, std::nullopt);
-  lock.unlock();
-  if (!answer)
-    return {};
-  return *answer ? take(**answer) : answer->error();
-}
-
-void certificate_keeper::refresh(wall_time now) {
-  auto problem = flags_.tls_cert.empty() ? renew(now) : load_site_files();
   if (problem
       && std::exchange(last_problem_, text_of(problem)) != text_of(problem))
     logfmt::warn(

@@ -8,8 +8,8 @@
 
 #include "agora/session/credentials.pb.h"
 
-#include <condition_variable>
 #include <functional>
+#include <optional>
 
 namespace agora {
 
@@ -55,19 +55,20 @@ public:
   /// How far it has followed.
   session::KeyReport report() const;
 
-  /// Due every second, from one thread. Failures are logged.
-  void refresh(wall_time now);
+  /// Whether refresh() has something to do without an answer.
+  bool is_due(wall_time now) const {
+    return !flags_.tls_cert.empty() || now >= renew_at_;
+  }
+
+  /// Blocks on the disk. Failures are logged.
+  /// @param answer What `done` of an earlier call has got since the last one.
+  /// @param done Gets the issuer's answer, if this call asks for one.
+  void refresh(wall_time now,
+               const std::optional<result<session::IssuedCertificate>>& answer,
+               const receiver& done);
 
 private:
-  /// What an issuer has answered, until the next refresh.
-  struct inbox {
-    std::mutex mutex;
-    std::condition_variable filled;
-    std::optional<result<session::IssuedCertificate>> answer;
-  };
-
   status load_site_files();
-  status renew(wall_time now);
 
   server_flags flags_;
   std::filesystem::path directory_;
@@ -76,7 +77,6 @@ private:
   std::string more_ca_;
   std::string key_;
   issuer issue_;
-  std::shared_ptr<inbox> inbox_ = std::make_shared<inbox>();
   wall_time renew_at_;
   std::string last_problem_;
 };

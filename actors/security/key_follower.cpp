@@ -19,8 +19,9 @@ constexpr std::chrono::minutes agent_poll_interval{5};
 
 } // namespace
 
-status key_follower::take_answer(certificate_keeper& keeper) {
-  auto answer = answer_.get();
+status key_follower::take_answer(const result<session::ToolResponse>& answer,
+                                 certificate_keeper& keeper) {
+  is_asking_ = false;
   auto refusal = answer ? error_of(*answer) : answer.error();
   is_refused_ = is_access_refusal(refusal);
   if (refusal) {
@@ -42,8 +43,9 @@ status key_follower::take_answer(certificate_keeper& keeper) {
   return ca == before ? status{} : client_->update({ca});
 }
 
-bool key_follower::is_due(certificate_keeper& keeper) const {
-  auto waited = clock::now() - asked_at_;
+bool key_follower::is_due(certificate_keeper& keeper,
+                          clock::time_point now) const {
+  auto waited = now - asked_at_;
   auto has_changed = keeper.context()->material() != reported_;
   if (!master_ && !client_)
     return keeper.context()->take_review_request()
@@ -54,8 +56,10 @@ bool key_follower::is_due(certificate_keeper& keeper) const {
          || (master_ && master_->is_rotating());
 }
 
-void key_follower::send_report(const certificate_keeper& keeper,
-                               const master_link& masters) {
+std::optional<session::ToolRequest>
+key_follower::next_report(certificate_keeper& keeper, clock::time_point now) {
+  if (is_asking_ || !is_due(keeper, now))
+    return std::nullopt;
   if (process_.empty())
     process_ = encode_hex(secure_random(8));
   session::ToolRequest request;
@@ -65,38 +69,36 @@ void key_follower::send_report(const certificate_keeper& keeper,
   if (master_)
     master_->add_to(report);
   reported_ = keeper.context()->material();
-  asked_at_ = clock::now();
-  promise_ = std::make_shared<std::promise<result<session::ToolResponse>>>();
-  answer_ = promise_->get_future();
-  masters.ask(std::move(request),
-              [promise = promise_](result<session::ToolResponse> answer) {
-                promise->set_value(std::move(answer));
-              });
+  asked_at_ = now;
+  is_asking_ = true;
+  return request;
 }
 
-void key_follower::refresh(certificate_keeper& keeper,
-                           const master_link& masters, access_guard& guard) {
-  status problem;
-  if (answer_.valid()
-      && answer_.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
-    problem = take_answer(keeper);
+void key_follower::follow(
+  const std::optional<result<session::ToolResponse>>& answer,
+  certificate_keeper& keeper) {
+  if (answer)
+    warn_once(take_answer(*answer, keeper));
   if (master_)
     master_->update(keeper);
-  keeper.refresh(std::chrono::system_clock::now());
-  if (master_) {
-    if (auto bad = master_->store(keeper))
-      problem = bad;
-    // This ends the sessions that were opened under a retired CA.
-    auto ca = keeper.context()->material().ca;
-    if (std::exchange(checked_ca_, ca) != ca)
-      guard.recheck(true);
-  }
+}
+
+void key_follower::store(const certificate_keeper& keeper,
+                         access_guard& guard) {
+  if (!master_)
+    return;
+  warn_once(master_->store(keeper));
+  // This ends the sessions that were opened under a retired CA.
+  auto ca = keeper.context()->material().ca;
+  if (std::exchange(checked_ca_, ca) != ca)
+    guard.recheck(true);
+}
+
+void key_follower::warn_once(const status& problem) {
   if (problem
       && std::exchange(last_problem_, text_of(problem)) != text_of(problem))
     logfmt::warn("cannot follow the cluster's keys reason=\"{}\"",
                  last_problem_);
-  if (!answer_.valid() && is_due(keeper))
-    send_report(keeper, masters);
 }
 
 } // namespace agora

@@ -6,8 +6,6 @@
 #include "actors/security/master_link.hpp"
 #include "runtime/security/access_guard.hpp"
 
-#include <future>
-
 namespace agora {
 
 /// What a master, which has the cluster key, does besides in a rotation.
@@ -38,6 +36,8 @@ public:
 /// and report when the leader asks them to.
 class key_follower {
 public:
+  using clock = std::chrono::steady_clock;
+
   /// Of an agent.
   key_follower() = default;
 
@@ -53,24 +53,32 @@ public:
     // nop
   }
 
-  /// Due every second, from one thread. It refreshes the keeper too. Failures
-  /// are logged.
-  void refresh(certificate_keeper& keeper, const master_link& masters,
-               access_guard& guard);
+  /// A master's keys also change without an answer, by its log.
+  bool is_master() const {
+    return master_ != nullptr;
+  }
+
+  /// The report to send now, if one is due and the last has its answer.
+  std::optional<session::ToolRequest> next_report(certificate_keeper& keeper,
+                                                  clock::time_point now);
+
+  /// Tells the keeper which CAs count now. It may block.
+  /// @param answer To the last report, if it has come since the last call.
+  void follow(const std::optional<result<session::ToolResponse>>& answer,
+              certificate_keeper& keeper);
+
+  /// Writes a master's keys, after the keeper's refresh. Failures are logged.
+  void store(const certificate_keeper& keeper, access_guard& guard);
 
 private:
-  using clock = std::chrono::steady_clock;
-
-  status take_answer(certificate_keeper& keeper);
-  bool is_due(certificate_keeper& keeper) const;
-  void send_report(const certificate_keeper& keeper,
-                   const master_link& masters);
+  status take_answer(const result<session::ToolResponse>& answer,
+                     certificate_keeper& keeper);
+  bool is_due(certificate_keeper& keeper, clock::time_point now) const;
+  void warn_once(const status& problem);
 
   std::unique_ptr<key_holder> master_;
   std::shared_ptr<tls_context> client_;
-  std::future<result<session::ToolResponse>> answer_;
-  /// It is kept, so that a lost callback does not break the future.
-  std::shared_ptr<std::promise<result<session::ToolResponse>>> promise_;
+  bool is_asking_ = false;
   clock::time_point asked_at_;
   std::string process_;
   tls_material reported_;

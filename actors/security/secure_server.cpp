@@ -66,7 +66,7 @@ result<security_ptr> secure_server(const server_flags& flags,
     remote(shown, more, done);
   };
   return std::make_shared<node_security>(
-    std::move(keeper), link,
+    system, std::move(keeper), link,
     guard_options{.tls = {}, .checker = {check}, .http = *http},
     key_follower{client});
 }

@@ -222,13 +222,13 @@ result<security_ptr> secure_master(const cluster_node_settings& settings,
                         .allows_plaintext = flags.allow_plaintext,
                         .http = *http};
   auto security = std::make_shared<node_security>(
-    std::move(keeper), link, std::move(options),
+    system, std::move(keeper), link, std::move(options),
     key_follower{std::make_unique<master_keys>(
       authority, master_keys::place{number, work_dir, key_file, masters},
-      system)});
+      system)},
+    credential_recorder{authority, link, key_file.parent_path(),
+                        to_string(masters[0])});
   security->authority = authority;
-  security->each_second(credential_recorder{
-    authority, link, key_file.parent_path(), to_string(masters[0])});
   return security;
 }
 
@@ -278,7 +278,7 @@ result<security_ptr> secure_agent(const cluster_node_settings& settings,
     done(std::move(info));
   };
   auto security = std::make_shared<node_security>(
-    std::move(keeper), link,
+    system, std::move(keeper), link,
     guard_options{.tls = {},
                   .checker = {check},
                   .allows_plaintext = flags.allow_plaintext,
