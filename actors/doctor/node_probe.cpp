@@ -7,14 +7,15 @@
 #include "runtime/base/wall_clock.hpp"
 #include "runtime/contract/program_build.hpp"
 #include "runtime/security/security_counters.hpp"
+#include "runtime/workers/job_lane.hpp"
 #include "runtime/workers/runtime_report.hpp"
 
+#include <caf/typed_event_based_actor.hpp>
 #include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <set>
-#include <thread>
 
 namespace agora::doctor {
 
@@ -22,7 +23,10 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds measure_interval{2};
+/// A disk is measured this often, and after a report that had an older
+/// measurement than `fresh_measurement`.
+constexpr std::chrono::seconds measure_interval{10};
+constexpr std::chrono::seconds fresh_measurement{2};
 /// A measurement or a peer's report is not used for longer.
 constexpr std::chrono::seconds report_ttl{15};
 
@@ -36,44 +40,69 @@ int64_t nanoseconds_of(int64_t seconds) {
   return std::clamp<int64_t>(seconds, 0, INT64_MAX / second) * second;
 }
 
+using probe_actor = caf::typed_actor<
+  // INTERNAL: time to measure.
+  caf::reacts_to<caf::tick_atom>>;
+
+struct probe_state {
+  static inline const char* name = "disk probe";
+};
+
+probe_actor::behavior_type
+disk_probe(probe_actor::stateful_pointer<probe_state> self,
+           const std::function<void()>& start_jobs) {
+  self->delayed_send(self, measure_interval, caf::tick_atom::value);
+  return {[self, start_jobs](caf::tick_atom) {
+    start_jobs();
+    self->delayed_send(self, measure_interval, caf::tick_atom::value);
+  }};
+}
+
 } // namespace
 
-struct node_probe::disk_cell {
+struct node_probe::disk_cell : std::enable_shared_from_this<disk_cell> {
   std::string directory;
   std::mutex mutex;
   struct statvfs usage {};
   int error = 0;
   std::optional<steady_clock::time_point> measured;
   disk_trend trend;
+  /// A mount that hangs must not hold up the others, or the node's exit. So
+  /// each has a lane, and a job keeps its cell alive.
+  job_lane lane{"disk measurements", {.waiting = 1}};
 
   /// Of all probes. A node has one, so the list does not grow.
   static inline std::vector<std::weak_ptr<disk_cell>> all;
   static inline std::mutex all_mutex;
 
-  /// @returns false once the probe has ended.
-  static bool measure(const std::shared_ptr<disk_cell>& cell) {
-    if (!cell)
-      return false;
+  void start_job() {
+    if (!lane.is_busy(directory))
+      lane.post(std::bind_front(&disk_cell::measure, shared_from_this()),
+                {.key = directory});
+  }
+
+  void measure() {
     struct statvfs latest {};
     auto read = [&](const std::filesystem::path& path) {
       return ::statvfs(path.c_str(), &latest) == 0 ? 0 : errno;
     };
-    auto failure = read(cell->directory);
+    auto failure = read(directory);
     // The node may not have made it yet.
     if (failure == ENOENT)
-      failure = read(std::filesystem::path{cell->directory}.parent_path());
-    const std::lock_guard guard{cell->mutex};
-    cell->usage = latest;
-    cell->error = failure;
-    cell->measured = steady_clock::now();
+      failure = read(std::filesystem::path{directory}.parent_path());
+    const std::lock_guard guard{mutex};
+    usage = latest;
+    error = failure;
+    measured = steady_clock::now();
     if (failure == 0)
-      cell->trend.add(*cell->measured, latest.f_bavail * latest.f_frsize);
-    return true;
+      trend.add(*measured, latest.f_bavail * latest.f_frsize);
   }
 
   /// @param listed The file systems that `report` has already.
   void add_to(NodeReport& report, std::set<uint64_t>& listed) {
     const std::lock_guard guard{mutex};
+    if (measured && steady_clock::now() - *measured > fresh_measurement)
+      start_job();
     if (usage.f_fsid != 0 && !listed.insert(usage.f_fsid).second)
       return;
     auto& disk = *report.add_disks();
@@ -112,12 +141,16 @@ node_probe::node_probe(const std::vector<std::filesystem::path>& directories,
     auto& cell = disks_.emplace_back(std::make_shared<disk_cell>());
     cell->directory = directory.string();
     disk_cell::all.emplace_back(cell);
-    // A mount that hangs must not hold up the others, or the node's exit.
-    std::thread{[weak = std::weak_ptr{cell}] {
-      while (disk_cell::measure(weak.lock()))
-        std::this_thread::sleep_for(measure_interval);
-    }}.detach();
+    cell->start_job();
   }
+}
+
+owned_actor node_probe::spawn_timer(caf::actor_system& system) const {
+  const std::function<void()> start_jobs = [disks = disks_] {
+    for (const auto& cell : disks)
+      cell->start_job();
+  };
+  return own_actor(system.spawn(disk_probe, start_jobs));
 }
 
 double node_probe::fullest_disk() {

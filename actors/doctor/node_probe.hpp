@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/workers/owned_actor.hpp"
+
 #include "agora/doctor/reports.pb.h"
 
 #include <chrono>
@@ -29,6 +31,10 @@ public:
   /// @param complete Adds what only this kind of node has; may be null.
   explicit node_probe(const std::vector<std::filesystem::path>& directories,
                       std::function<void(NodeReport&)> complete = {});
+
+  /// The actor "disk probe" has the disks measured while nobody asks for a
+  /// report. Without it, they soon count as not responding.
+  owned_actor spawn_timer(caf::actor_system& system) const;
 
   /// A NodeMessage that asks for a report.
   static std::string request();

@@ -360,9 +360,9 @@ result<running_node> start(const agent_node_settings& settings,
   if (auto offered = resources_from_wire(options->info.resources()))
     for (const auto& source : sources_of(*offered))
       disks.emplace_back(source.root);
-  options->node_report
-    = std::bind_front(&doctor::node_probe::answer,
-                      std::make_shared<doctor::node_probe>(disks, complete));
+  auto probe = std::make_shared<doctor::node_probe>(disks, complete);
+  auto probe_timer = probe->spawn_timer(system);
+  options->node_report = std::bind_front(&doctor::node_probe::answer, probe);
   auto software = options->software;
   auto agent = spawn_agent(system, std::move(*options), std::move(*seams));
   if (!agent)
@@ -388,8 +388,10 @@ result<running_node> start(const agent_node_settings& settings,
     stop_with_tasks(control, *agent);
   node.shut_down
     = [&system, link, writer, agent = *agent, entrance, port = *open, failure,
-       api = std::move(*api), security = std::move(*security)]() mutable {
+       probe_timer, api = std::move(*api),
+       security = std::move(*security)]() mutable {
         security.reset();
+        probe_timer.reset();
         failure->node_ends();
         close_gate(system, port);
         caf::anon_send_exit(entrance, caf::exit_reason::user_shutdown);

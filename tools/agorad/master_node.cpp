@@ -308,7 +308,7 @@ result<running_node> start(const master_node_settings& settings,
   auto backups
     = backup::spawn_backups(system, std::move(backing_up), options.settings);
   auto owned_backups = own_actor(backups);
-  doctor::add_master_reports(options, data, board);
+  auto probe_timer = doctor::add_master_reports(system, options, data, board);
   auto node = spawn_master_node(system, disk, std::move(options));
   if (!node)
     return node.error();
@@ -347,10 +347,11 @@ result<running_node> start(const master_node_settings& settings,
                settings.max_sessions, connections);
   running_node running;
   running.shut_down
-    = [&system, link, owned_backups,
+    = [&system, link, owned_backups, probe_timer,
        node = std::move(*node), port = *open,
        api = std::move(*api), security = std::move(*security)]() mutable {
         owned_backups.reset();
+        probe_timer.reset();
         security.reset();
         close_gate(system, port);
         constexpr auto reason = caf::exit_reason::user_shutdown;

@@ -7,9 +7,10 @@
 
 namespace agora::doctor {
 
-void add_master_reports(master_node_options& options,
-                        const std::filesystem::path& data,
-                        const std::shared_ptr<backup::backup_board>& backups) {
+owned_actor
+add_master_reports(caf::actor_system& system, master_node_options& options,
+                   const std::filesystem::path& data,
+                   const std::shared_ptr<backup::backup_board>& backups) {
   auto complete
     = [backups, recorder = options.settings.recorder](NodeReport& report) {
         auto [schedule, uploads] = backups->get();
@@ -31,6 +32,7 @@ void add_master_reports(master_node_options& options,
     = std::bind_front(&node_probe::masters, probe, options.replica.number);
   options.replica.report_request = &node_probe::request;
   options.replica.take_report = std::bind_front(&node_probe::take, probe);
+  return probe->spawn_timer(system);
 }
 
 } // namespace agora::doctor
