@@ -11,7 +11,8 @@ agora_library(actors/scheduler ACTORS
   DEPENDS agora::actors_session agora::proto agora::runtime_base
           agora::runtime_messaging agora::runtime_node
           agora::runtime_process agora::runtime_resources
-          agora::runtime_contract agora::runtime_validation)
+          agora::runtime_contract agora::runtime_validation
+          agora::runtime_workers_report)
 
 # What a framework's program links, and all that it needs to: its scheduler's
 # side, and its executors' if it has its own.

@@ -170,6 +170,10 @@ struct driver_options {
   /// is not acknowledged, all of them come again, or only the task's end if that
   /// is among them.
   bool pipelined_updates = false;
+
+  /// Sends the leader this process's actors and lanes every few seconds, for
+  /// `agora runtime`. run_framework sets it.
+  bool reports_runtime = false;
 };
 
 } // namespace agora

@@ -5,6 +5,7 @@
 #include "actors/scheduler/driver_masters.hpp"
 #include "actors/session/peer.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/workers/runtime_report.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -101,6 +102,26 @@ void schedule_tick(self_ptr self) {
   auto due = std::max(*at, self->clock().now());
   if (state.timer.arm(due))
     self->scheduled_send(self, due, caf::tick_atom::value);
+}
+
+/// It has its own tick, so that schedule_tick costs an event no more.
+void schedule_runtime_report(self_ptr self) {
+  auto due = self->clock().now() + runtime_report_interval;
+  self->state.next_runtime_report = due;
+  self->scheduled_send(self, due, caf::tick_atom::value);
+}
+
+/// The driver sends it, so it leaves while the scheduler is stuck.
+void report_runtime(self_ptr self) {
+  schedule_runtime_report(self);
+  auto leader = self->state.masters.to_leader();
+  if (!leader || self->state.backlog.is_full())
+    return;
+  session::SchedulerToMaster body;
+  body.set_runtime(runtime_report().SerializeAsString());
+  auto wire = body.SerializeAsString();
+  self->state.backlog.add(wire.size() + send_backlog::body_weight);
+  self->send(leader, session_body{std::move(wire)});
 }
 
 void quit(self_ptr self);
@@ -316,6 +337,8 @@ void begin(self_ptr self, driver_options options,
   state.keep_id = std::move(options.keep_id);
   state.on_role = std::move(options.on_role);
   state.kept_id = id_of<framework_id>(options.info.id());
+  if (options.reports_runtime)
+    schedule_runtime_report(self);
   auto client = options.state_client;
   for (std::random_device entropy; client == 0;)
     client = uint64_t{entropy()} << 32 | entropy();
@@ -374,6 +397,8 @@ void tick(self_ptr self) {
   state.machine->tick(now);
   state.desk->tick(now);
   flush(self);
+  if (state.next_runtime_report && now >= *state.next_runtime_report)
+    report_runtime(self);
   probe_session(self);
   proceed(self);
 }

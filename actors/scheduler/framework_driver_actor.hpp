@@ -78,6 +78,8 @@ struct framework_driver_state {
   uint64_t handled = 0;
   bool flush_scheduled = false;
   wakeup_timer timer;
+  /// Unset without driver_options::reports_runtime.
+  std::optional<std::chrono::steady_clock::time_point> next_runtime_report;
 };
 
 /// FRAMEWORK DRIVER: see actors/interfaces.hpp. Spawns its scheduler, and ends

@@ -173,6 +173,7 @@ framework_driver_actor spawn_framework(caf::actor_system& system,
 int run_framework(framework_options options, scheduler_factory scheduler) {
   if (auto bad = read_managed_environment(options))
     return exit_code_for(bad, 0);
+  options.driver.reports_runtime = true;
   node_settings settings;
   settings.program = options.driver.info.name();
   settings.log = options.log;

@@ -5,7 +5,7 @@ agora_library(runtime/workers
           run_job.cpp worker_scheduler.cpp
   DEPENDS agora::runtime_base CAF::core)
 
-# Apart, so that a program without an HTTP API links none of these messages.
+# Apart, so that a program that reports nothing links none of these messages.
 agora_library(runtime/workers_report
   SOURCES runtime_report.cpp
   DEPENDS agora::doctor_proto agora::runtime_metrics agora::runtime_workers)

@@ -12,6 +12,9 @@ namespace agora {
 /// No healthy actor takes this long for a turn.
 inline constexpr std::chrono::seconds stuck_turn{5};
 
+/// Between the reports that a framework without an HTTP port sends the leader.
+inline constexpr std::chrono::seconds runtime_report_interval{5};
+
 /// The actors and lanes of this process. It asks no actor.
 doctor::NodeRuntime runtime_report();
 

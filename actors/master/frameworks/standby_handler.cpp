@@ -31,8 +31,8 @@ status standby_handler::add(const call_origin& from,
   return {};
 }
 
-void standby_handler::list_schedulers(
-  session::FrameworkSummary& summary) const {
+void standby_handler::list_schedulers(session::FrameworkSummary& summary,
+                                      bool with_runtime) const {
   auto add = [&](session_number session, const v1::FrameworkInfo& info) {
     constexpr size_t host_bytes = 255;
     auto software = context_.scheduler_software.find(session);
@@ -46,8 +46,18 @@ void standby_handler::list_schedulers(
     = context_.state.find_framework(id_of<framework_id>(summary.info().id()));
   if (framework == nullptr || framework->has_ended())
     return;
-  if (auto session = context_.frameworks.session_of(framework->id))
+  if (auto session = context_.frameworks.session_of(framework->id)) {
     add(*session, framework->info);
+    auto report = context_.scheduler_runtimes.find(*session);
+    if (with_runtime && report != context_.scheduler_runtimes.end()
+        && !summary.schedulers().empty()) {
+      auto& active = *summary.mutable_schedulers(0);
+      const std::chrono::nanoseconds age
+        = context_.now - report->second.received;
+      active.set_runtime(report->second.bytes);
+      active.set_runtime_age_ns(age.count());
+    }
+  }
   if (auto of = groups_.find(framework->key); of != groups_.end())
     for (const auto& one : of->second.waiting)
       add(one.from.session, one.call.framework_info());

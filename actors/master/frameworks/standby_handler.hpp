@@ -56,7 +56,9 @@ public:
   }
 
   /// Adds the programs of its active scheduler and of its standbys.
-  void list_schedulers(session::FrameworkSummary& summary) const;
+  /// @param with_runtime Adds the active one's report of its actors too.
+  void list_schedulers(session::FrameworkSummary& summary,
+                       bool with_runtime) const;
 
   void heartbeat(session_number session);
   void session_lost(session_number session);

@@ -21,6 +21,10 @@ void master_machine::from_scheduler(session_number session,
     return; // Nobody is left who would hear of it.
   if (body.pipelined_updates())
     tasks_.pipeline_updates(session);
+  // A page of frameworks with their reports must fit into one answer.
+  constexpr size_t runtime_bytes_limit = size_t{16} << 10;
+  if (body.has_runtime() && body.runtime().size() <= runtime_bytes_limit)
+    context_.scheduler_runtimes[session] = {body.runtime(), context_.now};
   auto& number = calls_of_[session];
   auto who = context_.principal_of(session);
   for (auto& call : *body.mutable_calls()) {

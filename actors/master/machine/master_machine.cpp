@@ -115,6 +115,7 @@ void master_machine::session_opened(session_number session, principal_ptr who,
 void master_machine::session_lost(const session_down& down) {
   context_.open_sessions.erase(down.number);
   context_.scheduler_software.erase(down.number);
+  context_.scheduler_runtimes.erase(down.number);
   calls_of_.erase(down.number);
   receipts_.session_lost(down.number);
   context_.watchers.erase(down.number);

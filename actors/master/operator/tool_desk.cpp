@@ -92,7 +92,7 @@ void tool_desk::shares_known(session_number session,
     tool_listings{context_}, shares, request, response);
   if (response.has_frameworks())
     for (auto& one : *response.mutable_frameworks()->mutable_frameworks())
-      standbys_.list_schedulers(one);
+      standbys_.list_schedulers(one, request.get_frameworks().with_runtime());
 }
 
 } // namespace agora

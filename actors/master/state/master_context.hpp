@@ -91,6 +91,13 @@ struct master_context {
   /// How the open sessions of schedulers have introduced themselves.
   std::map<session_number, std::string> scheduler_software = {};
 
+  /// The latest SchedulerToMaster.runtime of those that send one.
+  struct scheduler_runtime {
+    std::string bytes;
+    std::chrono::steady_clock::time_point received;
+  };
+  std::map<session_number, scheduler_runtime> scheduler_runtimes = {};
+
   /// Of the open sessions of agents and schedulers. Offers, launches and
   /// updates are counted, and wait while their session is full.
   std::map<session_number, send_backlog> sending = {};

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/api/runtime_survey.hpp"
 
+#include "actors/doctor/findings.hpp"
 #include "actors/scheduler_survey/node_runtime.hpp"
 #include "actors/scheduler_survey/scheduler_survey.hpp"
 #include "actors/web/destinations.hpp"
@@ -18,6 +19,34 @@ namespace {
 
 /// Less than the server gives a handler.
 constexpr std::chrono::seconds runtime_survey_timeout{20};
+
+bool has_reported_runtime(const session::FrameworkSummary& framework) {
+  return !framework.schedulers().empty()
+         && framework.schedulers(0).has_runtime();
+}
+
+/// What the driver of a framework without an HTTP port has sent the leader.
+doctor::NodeRuntime
+reported_runtime(const session::FrameworkSummary& framework) {
+  doctor::NodeRuntime report;
+  if (framework.state() != "connected") {
+    report.set_problem("it is not connected");
+  } else if (!has_reported_runtime(framework)) {
+    report.set_problem("it has sent no report; a program that calls "
+                       "run_framework sends one every 5 s");
+  } else if (!report.ParseFromString(framework.schedulers(0).runtime())) {
+    report.Clear();
+    report.set_problem("its report is malformed");
+  } else if (const std::chrono::nanoseconds age{
+               framework.schedulers(0).runtime_age_ns()};
+             age > 3 * runtime_report_interval) {
+    report.set_problem("this report is " + doctor::rough_duration(age)
+                       + " old; its driver or all of its workers may be stuck");
+  }
+  report.set_node(framework.info().name());
+  report.clear_address();
+  return report;
+}
 
 /// Finds the nodes that a query names, and asks them one after the other.
 class runtime_survey {
@@ -123,20 +152,28 @@ private:
   }
 
   status add_frameworks() {
-    auto frameworks = reader_.frameworks();
+    session::GetFrameworks query;
+    query.set_without_usage(true);
+    query.set_with_runtime(true);
+    auto frameworks
+      = reader_.list(&session::ToolRequest::mutable_get_frameworks, query,
+                     &session::ToolResponse::mutable_frameworks);
     if (!frameworks)
       return frameworks.error();
     for (const auto& framework : frameworks->frameworks()) {
       const auto& info = framework.info();
-      if (framework.state() == "ended"
-          || authorize(asked_.who(), permission::view, role_of(framework)))
+      if (authorize(asked_.who(), permission::view, role_of(framework)))
         continue;
       auto is_named = !wanted_.empty()
                       && (wanted_ == info.name() || wanted_ == info.id().value()
                           || wanted_ == framework.lineage().path());
+      if (!doctor::serves_runtime(framework)) {
+        if (is_named || (wanted_.empty() && has_reported_runtime(framework)))
+          *found_.add_nodes() = reported_runtime(framework);
+        continue;
+      }
       // Another program may have the last address of one that is gone.
-      auto can_answer
-        = framework.state() == "connected" && doctor::serves_runtime(framework);
+      auto can_answer = framework.state() == "connected";
       if (is_named && !can_answer)
         add(info.name(), "", std::string{});
       else if (can_answer
