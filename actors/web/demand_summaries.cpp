@@ -45,7 +45,8 @@ void write_preemption_row(json_stream& out,
 
 status summarize_demands(master_reader& reader, const exchange& asked,
                          json_stream& out) {
-  auto response = ask_twin(reader, asked, "listDemands", "framework_id");
+  auto response = ask_twin(reader, asked, "listDemands",
+                           {{"framework_id", asked.query("framework_id")}});
   if (!response)
     return response.error();
   const auto& list = response->demands();

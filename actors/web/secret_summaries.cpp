@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/web/api/cluster_api.hpp"
 #include "actors/web/summaries.hpp"
 #include "runtime/contract/changed_secrets.hpp"
 
@@ -7,13 +8,9 @@ namespace agora::web {
 
 status summarize_changed_secrets(master_reader& reader, const exchange& asked,
                                  json_stream& out) {
-  session::ToolRequest request;
-  auto& query = *request.mutable_get_tasks();
-  query.set_with_changed_secrets(true);
-  query.set_limit(UINT32_MAX);
-  if (auto id = asked.query("framework_id"); !id.empty())
-    query.mutable_framework_id()->set_value(id);
-  auto response = reader.ask(std::move(request));
+  auto response = ask_twin(reader, asked, "listTasks",
+                           {{"with_changed_secrets", "true"},
+                            {"framework_id", asked.query("framework_id")}});
   if (!response)
     return response.error();
   out.key("truncated").boolean(response->tasks().truncated());

@@ -74,11 +74,10 @@ void write_framework_row(json_stream& out,
   out.end();
 }
 
-void write_external_volumes(master_reader& reader, json_stream& out) {
-  session::ToolRequest request;
-  request.set_get_external_volumes("");
+void write_external_volumes(master_reader& reader, const exchange& asked,
+                            json_stream& out) {
   volume::ExternalVolumeList list;
-  if (auto response = reader.ask(std::move(request)))
+  if (auto response = ask_twin(reader, asked, "listExternalVolumes"))
     list.ParseFromString(response->external_volumes());
   out.key("external").array();
   for (const auto& one : list.volumes()) {
@@ -162,13 +161,11 @@ status summarize_agents(master_reader& reader, const exchange& asked,
   auto limit = asked.number("limit", agents_page_limit, 1);
   if (!limit)
     return limit.error();
-  ToolRequest request;
-  auto& query = *request.mutable_get_agents();
-  query.mutable_page()->set_after(asked.query("after"));
-  query.mutable_page()->set_limit(std::min(*limit, agents_page_limit));
-  if (auto id = asked.query("agent_id"); !id.empty())
-    query.add_only()->set_value(id);
-  auto page = reader.ask(std::move(request));
+  auto page = ask_twin(
+    reader, asked, "listAgents",
+    {{"only", asked.query("agent_id")},
+     {"after", asked.query("after")},
+     {"limit", std::to_string(std::min(*limit, agents_page_limit))}});
   if (!page)
     return page.error();
   out.key("agents").array();
@@ -215,7 +212,7 @@ status summarize_roles(master_reader& reader, const exchange& /*asked*/,
   return {};
 }
 
-status summarize_reservations(master_reader& reader, const exchange& /*asked*/,
+status summarize_reservations(master_reader& reader, const exchange& asked,
                               json_stream& out) {
   auto reserved = reader.list(&ToolRequest::mutable_get_reservations, {},
                               &ToolResponse::mutable_reservations);
@@ -260,15 +257,16 @@ status summarize_reservations(master_reader& reader, const exchange& /*asked*/,
     out.end();
   }
   out.end();
-  write_external_volumes(reader, out);
+  write_external_volumes(reader, asked, out);
   return {};
 }
 
 status summarize_credentials(master_reader& reader, const exchange& asked,
                              json_stream& out) {
-  auto got = ask_twin(
-    reader, asked,
-    asked.query("all") == "true" ? "listCredentials" : "listTokens", "after");
+  auto got
+    = ask_twin(reader, asked,
+               asked.query("all") == "true" ? "listCredentials" : "listTokens",
+               {{"after", asked.query("after")}});
   if (!got)
     return got.error();
   out.key("next").text(got->access().next()).key("credentials").array();
@@ -290,7 +288,8 @@ status summarize_credentials(master_reader& reader, const exchange& asked,
 
 status summarize_explanation(master_reader& reader, const exchange& asked,
                              json_stream& out) {
-  auto response = ask_twin(reader, asked, "explainFramework", "framework_id");
+  auto response = ask_twin(reader, asked, "explainFramework",
+                           {{"framework_id", asked.query("framework_id")}});
   if (!response)
     return response.error();
   out.key("summary").text(response->explanation().summary());
@@ -301,22 +300,20 @@ status summarize_explanation(master_reader& reader, const exchange& asked,
 
 status change_maintenance(master_reader& reader, const exchange& asked,
                           json_stream& out) {
-  using change = session::SetMaintenance;
-  auto mode = asked.query("mode");
-  auto dry_run = asked.query("dry_run");
-  if ((mode != "active" && mode != "deactivated" && mode != "draining")
-      || asked.target.query.size() != (dry_run == "true" ? 3U : 2U))
+  const std::map<std::string, std::string> modes{{"active", "ACTIVE"},
+                                                 {"deactivated", "DEACTIVATED"},
+                                                 {"draining", "DRAINING"}};
+  auto mode = modes.find(asked.query("mode"));
+  auto is_dry_run = asked.query("dry_run") == "true";
+  if (mode == modes.end()
+      || asked.target.query.size() != (is_dry_run ? 3U : 2U))
     return fail(errc::invalid_argument,
                 "the query must have agent_id, mode (active, deactivated or "
                 "draining), and at most dry_run=true");
-  ToolRequest request;
-  request.set_dry_run(dry_run == "true");
-  auto& wanted = *request.mutable_set_maintenance();
-  wanted.mutable_agent_id()->set_value(asked.query("agent_id"));
-  wanted.set_mode(mode == "active"     ? change::ACTIVE
-                  : mode == "draining" ? change::DRAINING
-                                       : change::DEACTIVATED);
-  auto response = reader.ask(std::move(request));
+  auto response = ask_twin(reader, asked, "setMaintenance",
+                           {{"agent_id", asked.query("agent_id")},
+                            {"dry_run", is_dry_run ? "true" : ""}},
+                           R"({"mode":")" + mode->second + R"("})");
   if (!response)
     return response.error();
   out.key("frameworks").array();

@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/web/api/cluster_api.hpp"
 #include "actors/web/master_routes.hpp"
 #include "actors/web/summaries.hpp"
 #include "runtime/base/text_file.hpp"
@@ -84,17 +85,11 @@ private:
 /// The master has an index for these, and few tasks match.
 status select_by_id(master_reader& reader, const exchange& asked,
                     task_selection& selection) {
-  session::ToolRequest request;
-  auto& query = *request.mutable_get_tasks();
-  query.set_ended(true);
-  query.set_limit(task_rows_limit);
-  if (auto id = asked.query("agent_id"); !id.empty())
-    query.mutable_agent_id()->set_value(id);
-  if (auto id = asked.query("framework_id"); !id.empty())
-    query.mutable_framework_id()->set_value(id);
-  if (auto id = asked.query("task_id"); !id.empty())
-    query.mutable_task_id()->set_value(id);
-  auto response = reader.ask(std::move(request));
+  auto response = ask_twin(reader, asked, "listTasks",
+                           {{"ended", "true"},
+                            {"agent_id", asked.query("agent_id")},
+                            {"framework_id", asked.query("framework_id")},
+                            {"task_id", asked.query("task_id")}});
   if (!response)
     return response.error();
   for (const auto& task : response->tasks().tasks())
@@ -104,6 +99,7 @@ status select_by_id(master_reader& reader, const exchange& asked,
 }
 
 /// Reads the stored state, so that the master does not wait for the search.
+/// The twin cannot serve here: it cuts its list before the newest are chosen.
 status select_by_scan(master_reader& reader, const exchange& asked,
                       task_selection& selection) {
   auto frozen = reader.freeze();

@@ -103,17 +103,25 @@ answer relay_exec(const master_handles& node, const exchange& asked) {
   return to ? relay_call(asked, *to) : to.error();
 }
 
-leader_routes::handler summary(decltype(&summarize_status) write) {
-  return [write](master_reader& reader, const exchange& asked) -> answer {
-    json_stream out;
-    if (auto bad = write(reader, asked, out.object()))
-      return bad;
-    return uncached_json(out.end().take());
-  };
+/// A route that reshapes its twin's answer.
+leader_routes::row summary(std::string_view twin, const char* path, lane where,
+                           decltype(&summarize_status) write,
+                           const char* methods = "GET") {
+  return beside_twin(
+    twin, methods, path, where,
+    [write](master_reader& reader, const exchange& asked) -> answer {
+      json_stream out;
+      if (auto bad = write(reader, asked, out.object()))
+        return bad;
+      return uncached_json(out.end().take());
+    });
 }
 
-leader_routes::handler twin(std::string_view name) {
-  return std::bind_front(serve_twin, name);
+/// A route that has its twin's answer too.
+leader_routes::row same_as(std::string_view twin, const char* methods,
+                           const char* path, lane where) {
+  return beside_twin(twin, methods, path, where,
+                     std::bind_front(serve_twin, twin));
 }
 
 leader_routes::handler forwarded(const leader_routes& leader,
@@ -139,31 +147,28 @@ std::vector<leader_routes::row> leader_rows(const leader_routes& leader) {
   constexpr auto projects = true;
   constexpr auto no_projects = false;
   return {
-    {"GET", "agora/status", view, quick, projects, summary(summarize_status)},
-    {"GET", "agora/explain", view, quick, projects,
-     summary(summarize_explanation)},
-    {"GET", "agora/frameworks", view, quick, projects,
-     summary(summarize_frameworks)},
-    {"GET", "agora/agents", view, bulk, projects, summary(summarize_agents)},
-    {"GET", "agora/demands", view, bulk, projects, summary(summarize_demands)},
-    {"GET", "agora/changed-secrets", view, bulk, projects,
-     summary(summarize_changed_secrets)},
-    {"GET", "agora/reservations", view, bulk, projects,
-     summary(summarize_reservations)},
-    {"GET", "agora/roles", view, bulk, projects, summary(summarize_roles)},
-    {"GET", "agora/tasks", view, bulk, projects, summary(summarize_tasks)},
-    {"GET", "agora/history", view, bulk, projects, serve_history},
-    {"GET", "agora/credentials", administer, bulk, no_projects,
-     summary(summarize_credentials)},
+    summary("getStatus", "agora/status", quick, summarize_status),
+    summary("explainFramework", "agora/explain", quick, summarize_explanation),
+    summary("listFrameworks", "agora/frameworks", quick, summarize_frameworks),
+    summary("listAgents", "agora/agents", bulk, summarize_agents),
+    summary("listDemands", "agora/demands", bulk, summarize_demands),
+    summary("listTasks", "agora/changed-secrets", bulk,
+            summarize_changed_secrets),
+    summary("listReservations", "agora/reservations", bulk,
+            summarize_reservations),
+    summary("listRoles", "agora/roles", bulk, summarize_roles),
+    summary("listTasks", "agora/tasks", bulk, summarize_tasks),
+    beside_twin("queryHistory", "GET", "agora/history", bulk, serve_history),
+    summary("listCredentials", "agora/credentials", bulk,
+            summarize_credentials),
+    summary("setMaintenance", "agora/maintenance", quick, change_maintenance,
+            "POST"),
+    beside_twin("drillZones", "POST", "agora/drill", bulk, serve_posted_drill),
+    same_as("getNetwork", "GET", "agora/network", bulk),
+    same_as("listChannels", "GET", "agora/notifications", quick),
+    same_as("logOut", "POST", "agora/logout", quick),
     {"GET", "agora/doctor", view, bulk, projects, diagnose_cluster},
     {"GET", "agora/app-doctor", view, bulk, projects, diagnose_apps},
-    {"GET", "agora/network", view, bulk, projects, twin("getNetwork")},
-    {"GET", "agora/notifications", view, quick, no_projects,
-     twin("listChannels")},
-    {"POST", "agora/logout", view, quick, no_projects, twin("logOut")},
-    {"POST", "agora/maintenance", administer, quick, no_projects,
-     summary(change_maintenance)},
-    {"POST", "agora/drill", view, bulk, no_projects, serve_posted_drill},
     {"POST", "agora/v1/advice", view, bulk, projects, serve_advice},
     {"POST", "agora/v1/drill", view, bulk, no_projects, serve_drill},
     {"GET", "agora/v1/zone-drill", view, bulk, no_projects, serve_zone_drill},
@@ -198,6 +203,7 @@ void add_web_api(router& routes, master_handles& node,
   // The page has the login, and no data.
   routes.add("ui", permission::none, lane::direct,
              std::bind_front(serve_ui_file, files), "GET, HEAD");
+  // Unlike its twin it sends no request, so any master answers it at once.
   routes.add("agora/whoami", permission::identify, lane::direct,
              describe_client);
   routes.add("agora/usage", permission::view_cluster, lane::quick,

@@ -111,19 +111,27 @@ answer send_ca(const exchange&) {
 
 } // namespace
 
-result<session::ToolResponse> ask_twin(master_reader& reader,
-                                       const exchange& asked,
-                                       std::string_view twin,
-                                       const std::string& passed) {
+leader_routes::row beside_twin(std::string_view twin, const char* methods,
+                               const char* path, lane where,
+                               leader_routes::handler handle) {
+  const auto& route = route_named(twin);
+  const auto* row = row_of(route);
+  auto is_for_projects = row != nullptr && row->for_project != nullptr;
+  return {methods,          path, permission_of(route), where, is_for_projects,
+          std::move(handle)};
+}
+
+result<session::ToolResponse>
+ask_twin(master_reader& reader, const exchange& asked, std::string_view twin,
+         http_fields parameters, const std::string& body) {
   const auto& route = route_named(twin);
   std::vector<std::string> captures;
-  http_fields query;
-  if (auto value = asked.query(passed);
-      route.path().find('{') != std::string_view::npos)
-    captures.push_back(std::move(value));
-  else if (!passed.empty() && !value.empty())
-    query.emplace_back(passed, std::move(value));
-  auto request = bind_request(route, captures, query, {});
+  if (route.path().find('{') != std::string_view::npos)
+    captures.push_back(std::exchange(parameters.at(0).second, {}));
+  std::erase_if(parameters, [](const auto& parameter) {
+    return parameter.second.empty();
+  });
+  auto request = bind_request(route, captures, parameters, body);
   if (!request)
     return request.error();
   add_defaults(asked, *request);

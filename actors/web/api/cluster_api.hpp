@@ -12,13 +12,20 @@ namespace agora::web {
 std::function<void(std::map<std::string, double>&)>
 add_cluster_api(const leader_routes& leader, const std::string& version);
 
-/// The request of the route below /agora/v1 that has this operationId, for a
-/// route outside of it that shows the same data. The twin gets the parameter
-/// `passed` of `asked`, and no other.
-result<session::ToolResponse> ask_twin(master_reader& reader,
-                                       const exchange& asked,
-                                       std::string_view twin,
-                                       const std::string& passed = {});
+// A route of the web UI shows the data of a route below /agora/v1, its twin.
+// These functions take the twin's operationId.
+
+/// A route that admits the clients that its twin admits.
+leader_routes::row beside_twin(std::string_view twin, const char* methods,
+                               const char* path, lane where,
+                               leader_routes::handler handle);
+
+/// Sends the twin's request.
+/// @param parameters Of its query; empty ones are left out. If its path has a
+///        parameter, that is the first.
+result<session::ToolResponse>
+ask_twin(master_reader& reader, const exchange& asked, std::string_view twin,
+         http_fields parameters = {}, const std::string& body = {});
 
 /// The twin's own answer, without pages.
 answer serve_twin(std::string_view twin, master_reader& reader,
