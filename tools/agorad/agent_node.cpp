@@ -11,6 +11,7 @@
 #include "actors/gateway/gateway_actor.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/messaging/node_network.hpp"
 #include "runtime/messaging/seen_masters.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
 #include "runtime/messaging/tcp_link_actor.hpp"
@@ -339,8 +340,10 @@ result<running_node> start(const agent_node_settings& settings,
   if (!seams)
     return seams.error();
   seams->checkpoints = disk.get();
-  seams->transfers = make_rsync_host(
+  auto rsync = make_rsync_host(
     system, work_dir, settings.common.advertised_at(listener.port).port);
+  seams->transfers = std::move(rsync.host);
+  node_network::of(system).serve_streams(std::move(rsync.accept));
   auto failure = std::make_shared<disk_failure>(control);
   seams->writer
     = spawn_checkpoint_writer(system, *disk, [failure](const status& why) {
@@ -348,13 +351,15 @@ result<running_node> start(const agent_node_settings& settings,
       });
   auto writer = seams->writer;
   if (!settings.otlp.url.empty())
-    seams->shipper = std::make_shared<log_shipper>(settings.otlp, work_dir);
-  auto complete = [shipper = seams->shipper,
+    seams->shipper = std::make_shared<log_shipper>(
+      system, work_dir, std::bind_front(otlp::post, settings.otlp),
+      seams->clock);
+  auto complete = [shipping = seams->shipper ? seams->shipper->report : nullptr,
                    network = seams->network](doctor::NodeReport& report) {
     if (network)
       report.mutable_firewall()->ParseFromString(network->firewall_report());
-    if (shipper)
-      report.set_log_shipping_problem(shipper->problem());
+    if (shipping)
+      report.set_log_shipping_problem(shipping->problem());
   };
   std::vector disks{work_dir, sandbox_root(work_dir)};
   if (auto offered = resources_from_wire(options->info.resources()))

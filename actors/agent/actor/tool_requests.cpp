@@ -30,7 +30,7 @@ void add_optional_metrics(const agent_state& state, session::MetricList& out) {
     for (const auto& [name, value] : host->metrics())
       add(name, value);
   if (const auto& host = state.seams.transfers)
-    add("volumes/moved_bytes", host->moved_bytes);
+    add("volumes/moved_bytes", *host->moved_bytes);
   if (volume::ExternalReport report;
       state.csi_report.has_external_volumes()
       && report.ParseFromString(state.csi_report.external_volumes())) {
@@ -47,7 +47,7 @@ void add_optional_metrics(const agent_state& state, session::MetricList& out) {
     add("lending/evictions", report.evictions());
   }
   if (const auto& shipper = state.seams.shipper)
-    for (const auto& [name, value] : shipper->metrics())
+    for (const auto& [name, value] : shipper->report->metrics())
       add(name, value);
 }
 

@@ -2,265 +2,220 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/shipping/log_shipper.hpp"
 
-#include "actors/agent/sandbox/sandbox_layout.hpp"
-#include "runtime/base/logfmt.hpp"
-#include "runtime/base/replace_file.hpp"
+#include "actors/agent/shipping/delivery_machine.hpp"
+#include "runtime/workers/run_job.hpp"
 
-#include <sys/stat.h>
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
-#include <charconv>
-#include <fstream>
 #include <random>
-#include <unistd.h>
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::otlp::Source)
 
 namespace agora {
 
-using namespace std::chrono_literals;
+namespace {
 
-struct log_shipper::batch {
-  otlp::Request request;
-  /// By container. `more` is false once the source has nothing more to come.
-  std::map<std::string, logs::log_page> pages;
-  int64_t lines = 0;
-  int64_t bytes = 0;
-  bool more = false;
+/// How often it looks for new lines.
+constexpr std::chrono::milliseconds shipping_interval{1'000};
+
+using shipper_actor = caf::typed_actor<
+  // From the agent, as log_sources::take() describes them.
+  caf::reacts_to<otlp::Source>, caf::reacts_to<containers_forget>,
+  caf::reacts_to<containers_known>,
+  // INTERNAL: time for the next batch.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// One batch is in flight at a time: it is read, sent, and then committed.
+struct shipper_state {
+  static inline const char* name = "log shipper";
+
+  log_shipper::sender send;
+  wall_clock clock;
+  std::shared_ptr<shipping_report> report;
+  /// Only the jobs of `files` use it, one at a time and in order.
+  std::shared_ptr<log_sources> sources;
+  delivery_machine machine;
+  bool is_stopping = false;
+  job_lane files{"shipped files", {.waiting = 2 * log_sources::sources_limit}};
+  /// Apart, so that new tasks are recorded while the receiver hangs.
+  job_lane requests{"log receiver", {.grace = std::chrono::seconds{3}}};
 };
 
-log_shipper::log_shipper(otlp::receiver to,
-                         const std::filesystem::path& work_dir)
-  : to_(std::move(to)), directory_(work_dir / "shipping") {
-  for (const auto* name : {"lines_sent", "lines_rejected", "lines_cut",
-                           "lost_bytes", "lost_sandboxes", "failing"})
-    count(name, 0);
-  thread_ = std::jthread{[this](std::stop_token stop) {
-    stop_ = std::move(stop);
-    run();
-  }};
+using shipper_self = shipper_actor::stateful_pointer<shipper_state>;
+using shared_batch = std::shared_ptr<const log_batch>;
+
+/// Runs `change(sources)` after all earlier changes, and then `then(status)`.
+template <class Change, class Then>
+void change_sources(shipper_self self, Change change, Then then) {
+  run_job(
+    self, self->state.files,
+    [sources = self->state.sources,
+     change = std::move(change)](const std::stop_token&) {
+      std::invoke(change, *sources);
+      return status{};
+    },
+    std::move(then));
+}
+
+template <class Update>
+void update_sources(shipper_self self, Update update) {
+  change_sources(
+    self,
+    [update = std::move(update)](log_sources& sources) {
+      sources.take(update);
+    },
+    [self](const status& failure) {
+      if (failure && std::is_same_v<Update, otlp::Source>)
+        self->state.report->count("lost_sandboxes", 1);
+    });
+}
+
+void await_batch(shipper_self self, std::chrono::milliseconds pause) {
+  if (pause.count() == 0)
+    self->send(self, caf::tick_atom::value);
+  else
+    self->delayed_send(self, pause, caf::tick_atom::value);
+}
+
+void commit_batch(shipper_self self, const shared_batch& batch) {
+  if (batch->pages.empty())
+    return await_batch(self, shipping_interval);
+  change_sources(
+    self,
+    [batch](log_sources& sources) {
+      sources.commit(*batch);
+    },
+    [self, more = batch->more](const status&) {
+      await_batch(self, more ? std::chrono::milliseconds{} : shipping_interval);
+    });
+}
+
+void end_delivery(shipper_self self, const shared_batch& batch,
+                  const result<http_response>& answer,
+                  bool is_notice_accepted) {
+  auto& state = self->state;
+  auto verdict = state.machine.judge(*batch, answer, is_notice_accepted,
+                                     std::random_device{}());
+  if (verdict.problem)
+    state.report->set_problem(*verdict.problem, answer ? answer->body : "");
+  if (verdict.retry_after)
+    return await_batch(self, *verdict.retry_after);
+  state.report->count("lines_rejected", verdict.rejected_lines);
+  state.report->count("lines_sent", batch->lines - verdict.rejected_lines);
+  commit_batch(self, batch);
+}
+
+void take_answer(shipper_self self, const shared_batch& batch,
+                 const result<http_response>& answer) {
+  auto& state = self->state;
+  if (!state.machine.needs_notice(*batch, answer))
+    return end_delivery(self, batch, answer, false);
+  otlp::Source source;
+  *source.mutable_resource() = batch->request.parts(0).resource();
+  otlp::Request notice;
+  otlp::add_lines(
+    notice, source,
+    {{to_nanoseconds(state.clock()) / 1'000, 1, "agora: lines were rejected"}});
+  run_job(self, state.requests, std::bind_front(state.send, notice),
+          [self, batch, answer](const result<http_response>& second) {
+            end_delivery(self, batch, answer,
+                         second && second->status / 100 == 2);
+          });
+}
+
+void send_batch(shipper_self self, const result<shared_batch>& read) {
+  // Nobody would commit these lines, so the next agent would repeat them.
+  if (self->state.is_stopping)
+    return;
+  if (!read)
+    return await_batch(self, shipping_interval);
+  if ((*read)->lines == 0)
+    return commit_batch(self, *read);
+  run_job(
+    self, self->state.requests,
+    [send = self->state.send, batch = *read](const std::stop_token& stop) {
+      return send(batch->request, stop);
+    },
+    std::bind_front(take_answer, self, *read));
+}
+
+void read_batch(shipper_self self) {
+  run_job(
+    self, self->state.files,
+    [sources = self->state.sources,
+     bytes = self->state.machine.batch_bytes()](const std::stop_token&) {
+      return result<shared_batch>{
+        std::make_shared<const log_batch>(sources->collect(bytes))};
+    },
+    std::bind_front(send_batch, self));
+}
+
+/// Waits for the queued changes. Without them, the next agent would miss the
+/// output of the newest tasks, and repeat the last batch.
+void stop_shipping(shipper_self self, const caf::exit_msg& exit) {
+  self->state.is_stopping = true;
+  change_sources(
+    self, [](log_sources&) {},
+    [self, reason = exit.reason](const status&) {
+      self->quit(reason);
+    });
+}
+
+shipper_actor::behavior_type
+shipper(shipper_self self, const std::filesystem::path& work_dir,
+        log_shipper::sender send, wall_clock clock,
+        const std::shared_ptr<shipping_report>& report) {
+  auto& state = self->state;
+  state.send = std::move(send);
+  state.clock = std::move(clock);
+  state.report = report;
+  state.sources = std::make_shared<log_sources>(work_dir, report);
+  self->set_exit_handler([self](const caf::exit_msg& exit) {
+    stop_shipping(self, exit);
+  });
+  change_sources(self, &log_sources::load, [self](const status&) {
+    read_batch(self);
+  });
+  return {
+    [self](otlp::Source& source) {
+      update_sources(self, std::move(source));
+    },
+    [self](containers_forget& ended) {
+      update_sources(self, std::move(ended));
+    },
+    [self](containers_known& running) {
+      update_sources(self, std::move(running));
+    },
+    [self](caf::tick_atom) {
+      read_batch(self);
+    },
+  };
+}
+
+} // namespace
+
+log_shipper::log_shipper(caf::actor_system& system,
+                         const std::filesystem::path& work_dir, sender send,
+                         wall_clock clock)
+  : actor_(own_actor(system.spawn(shipper, work_dir, std::move(send),
+                                  std::move(clock), report))) {
+  // nop
 }
 
 void log_shipper::follow(const std::filesystem::path& sandbox,
                          otlp::Source source) {
   source.set_sandbox(sandbox);
-  post([this, source, container = sandbox.filename().string()] {
-    if (sources_.size() >= sources_limit)
-      count("lost_sandboxes", 1);
-    else if (sources_.emplace(container, followed{source}).second)
-      store(container);
-  });
+  caf::anon_send(*actor_, std::move(source));
 }
 
 void log_shipper::take(const containers_forget& ended) {
-  post([this, ended] {
-    for (const auto& id : ended.containers)
-      if (auto at = sources_.find(id.text()); at != sources_.end()) {
-        const auto& stored = at->second.stored;
-        at->second.has_ended = true;
-        // A launch that has failed this early has lost no output. After a
-        // restart, its sandbox may have been removed instead.
-        if (!at->second.is_recovered && !stored.has_cursor()
-            && ::access(stored.sandbox().c_str(), F_OK))
-          forget(id.text());
-      }
-  });
+  caf::anon_send(*actor_, ended);
 }
 
 void log_shipper::take(const containers_known& running) {
-  post([this, ids = running.containers] {
-    for (auto& [container, source] : sources_)
-      source.has_ended = std::ranges::count(ids, container_id{container}) == 0;
-  });
-}
-
-std::map<std::string, int64_t> log_shipper::metrics() const {
-  const std::lock_guard guard{mutex_};
-  return metrics_;
-}
-
-std::string log_shipper::problem() const {
-  const std::lock_guard guard{mutex_};
-  return problem_;
-}
-
-void log_shipper::run() {
-  load();
-  while (!stop_.stop_requested())
-    if (auto next = collect(); next.lines == 0 || deliver(next)) {
-      commit(next);
-      serve(next.more ? 0s : 1s);
-    }
-}
-
-void log_shipper::load() {
-  ::mkdir(directory_.c_str(), 0700);
-  std::error_code error;
-  for (std::filesystem::directory_iterator at{directory_, error};
-       !error && at != end(at); at.increment(error)) {
-    auto name = at->path().filename().string();
-    sources_[name].is_recovered = true;
-    auto& stored = sources_[name].stored;
-    std::ifstream file{at->path(), std::ios::binary};
-    if (name.ends_with(".draft") || !stored.ParseFromIstream(&file)
-        || !stored.has_resource()) {
-      count("lost_sandboxes", name.ends_with(".draft") ? 0 : 1);
-      forget(name);
-    } else {
-      stored.set_sandbox(
-        relocated_sandbox(directory_.parent_path(), stored.sandbox()));
-    }
-  }
-}
-
-void log_shipper::store(const std::string& container) {
-  auto bytes = sources_.at(container).stored.SerializeAsString();
-  if (replace_file(directory_ / container, bytes))
-    report("cannot store its positions in " + directory_.string());
-}
-
-void log_shipper::forget(const std::string& container) {
-  ::unlink((directory_ / container).c_str());
-  sources_.erase(container);
-}
-
-log_shipper::batch log_shipper::collect() {
-  batch made;
-  for (auto left = sources_.size(); left > 0 && made.bytes < batch_bytes_;
-       --left) {
-    auto at = sources_.upper_bound(last_read_);
-    auto& [container, source] = at == sources_.end() ? *sources_.begin() : *at;
-    last_read_ = container;
-    auto parsed = logs::parse_cursor(source.stored.cursor());
-    auto from = parsed ? *parsed : logs::log_cursor{};
-    logs::log_query query;
-    query.has_ended = source.has_ended;
-    query.page_bytes = batch_bytes_ / 4 + 1;
-    auto page = logs::read_log(source.stored.sandbox(), from, query);
-    auto has_moved = page && page->next.offsets != from.offsets;
-    if (has_moved || (page && source.has_ended && !page->more)) {
-      made.lines += std::ssize(page->lines);
-      made.bytes += otlp::add_lines(made.request, source.stored, page->lines);
-      made.more |= page->more || made.bytes >= batch_bytes_;
-      page->more |= !source.has_ended;
-      made.pages[container] = std::move(*page);
-    } else if (!page && source.has_ended
-               && code_of(page.error()) == errc::not_found) {
-      count("lost_sandboxes", 1);
-      forget(last_read_);
-    }
-  }
-  return made;
-}
-
-bool log_shipper::deliver(const batch& what) {
-  auto sent = send(what.request);
-  auto answer = sent ? *sent : http_response{0};
-  if (answer.status == 413 && what.lines > 1 && batch_bytes_ > 1) {
-    batch_bytes_ = std::min(batch_bytes_, what.bytes) / 2;
-    return false;
-  }
-  otlp::Response response;
-  response.ParseFromString(answer.body);
-  auto rejected = response.partial_success().rejected_lines();
-  auto is_settled = answer.status / 100 == 2;
-  if (answer.status == 400 || answer.status == 413 || answer.status == 422) {
-    // VictoriaLogs also answers a wrong path with 400. So the lines are to
-    // blame only if the receiver takes another one.
-    otlp::Request notice;
-    otlp::Source source;
-    *source.mutable_resource() = what.request.parts(0).resource();
-    otlp::add_lines(
-      notice, source,
-      {{std::time(nullptr) * 1'000'000, 1, "agora: lines were rejected"}});
-    auto second = send(notice);
-    is_settled = second && second->status / 100 == 2;
-    rejected = what.lines;
-  }
-  if (is_settled) {
-    rejected = std::clamp<int64_t>(rejected, 0, what.lines);
-    report(rejected > 0 ? "the receiver has rejected lines" : "", answer.body);
-    count("lines_rejected", rejected);
-    count("lines_sent", what.lines - rejected);
-    batch_bytes_ = std::min(batch_bytes_ * 9 / 8 + 256, batch_bytes_limit);
-    failures_ = 0;
-    return true;
-  }
-  report(sent ? fmt::format("the receiver answers HTTP {}", answer.status)
-              : text_of(sent.error()),
-         answer.body);
-  int asked = 0;
-  auto header = field_value(answer.headers, "Retry-After");
-  std::from_chars(header.begin(), header.end(), asked);
-  auto jittered = 125ms + 1ms * (std::random_device{}() % 125);
-  serve(1s * std::clamp(asked, 0, 300)
-        + jittered * (1 << std::min(failures_++, 7)));
-  return false;
-}
-
-void log_shipper::commit(const batch& what) {
-  for (const auto& [container, page] : what.pages) {
-    count("lost_bytes", page.lost_bytes);
-    count("lines_cut", page.cut_lines);
-    if (page.more && sources_.contains(container)) {
-      sources_[container].stored.set_cursor(to_text(page.next));
-      store(container);
-    } else {
-      forget(container);
-    }
-  }
-}
-
-result<http_response> log_shipper::send(const otlp::Request& request) {
-  auto call = otlp::prepare_post(to_);
-  if (!call)
-    return call.error();
-  call->first.body = request.SerializeAsString();
-  // Not blocking, so that new tasks are recorded while a receiver hangs.
-  client_.send(call->first, call->second, [this](const auto& answer) {
-    post([this, answer] {
-      answer_ = answer;
-    });
-  });
-  while (!answer_ && !stop_.stop_requested())
-    serve(1s);
-  auto got = std::exchange(answer_, std::nullopt)
-               .value_or(fail(errc::shutting_down, "the agent stops"));
-  if (got && got->status == 200 && !got->body.empty()
-      && field_value(got->headers, "Content-Type").starts_with("text/html"))
-    return fail(errc::invalid_config, "the URL leads to a web page");
-  return got;
-}
-
-void log_shipper::post(std::function<void()> job) {
-  const std::lock_guard guard{mutex_};
-  jobs_.push_back(std::move(job));
-  posted_.notify_one();
-}
-
-void log_shipper::serve(std::chrono::milliseconds pause) {
-  auto until = std::chrono::steady_clock::now() + pause;
-  do {
-    std::unique_lock lock{mutex_};
-    posted_.wait_until(lock, stop_, until, [this] {
-      return !jobs_.empty();
-    });
-    auto jobs = std::exchange(jobs_, {});
-    lock.unlock();
-    for (const auto& job : jobs)
-      job();
-  } while (!answer_ && !stop_.stop_requested()
-           && std::chrono::steady_clock::now() < until);
-}
-
-void log_shipper::count(const std::string& name, int64_t more) {
-  const std::lock_guard guard{mutex_};
-  metrics_["shipping/" + name] += more;
-}
-
-void log_shipper::report(const std::string& problem, std::string_view answer) {
-  const std::lock_guard guard{mutex_};
-  metrics_["shipping/failing"] = problem.empty() ? 0 : 1;
-  if (std::exchange(problem_, problem) != problem && !problem.empty())
-    logfmt::warn("log shipping fails reason={} answer={}", problem,
-                 answer.substr(0, 300));
+  caf::anon_send(*actor_, running);
 }
 
 } // namespace agora

@@ -52,6 +52,22 @@ prepare_post(const receiver& to) {
   return std::pair{request, options};
 }
 
+result<http_response> post(const receiver& to, const Request& request,
+                           const std::stop_token& stop) {
+  auto call = prepare_post(to);
+  if (!call)
+    return call.error();
+  call->first.body = request.SerializeAsString();
+  call->second.is_replaced = [stop] {
+    return stop.stop_requested();
+  };
+  auto got = http_exchange(std::move(call->first), call->second);
+  if (got && got->status == 200 && !got->body.empty()
+      && field_value(got->headers, "Content-Type").starts_with("text/html"))
+    return fail(errc::invalid_config, "the URL leads to a web page");
+  return got;
+}
+
 Source describe_source(const std::string& id, const std::string& host,
                        const std::string& framework,
                        const v1::Confinement& confinement,

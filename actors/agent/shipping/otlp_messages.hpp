@@ -8,6 +8,8 @@
 #include "agora/otlp/logs.pb.h"
 #include "agora/v1/tasks.pb.h"
 
+#include <stop_token>
+
 namespace agora::otlp {
 
 struct receiver {
@@ -21,6 +23,10 @@ struct receiver {
 /// Reads the files anew, so that a changed token needs no restart.
 result<std::pair<http_request, http_client_options>>
 prepare_post(const receiver& to);
+
+/// Blocks until the receiver has answered, or up to 2 s after a stop.
+result<http_response> post(const receiver& to, const Request& request,
+                           const std::stop_token& stop);
 
 /// The attributes of a task's or a custom executor's lines.
 Source describe_source(const std::string& id, const std::string& host,

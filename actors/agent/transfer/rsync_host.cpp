@@ -2,283 +2,307 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/transfer/rsync_host.hpp"
 
-#include "actors/agent/sandbox/data_marks.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
+#include "actors/agent/transfer/survey_machine.hpp"
 #include "actors/agent/transfer/transfer_worker.hpp"
 #include "runtime/base/logfmt.hpp"
-#include "runtime/base/stoppable_sleep.hpp"
-#include "runtime/isolation/disk_usage.hpp"
-#include "runtime/messaging/node_network.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/security/crypto.hpp"
-#include "runtime/workers/job_lane.hpp"
+#include "runtime/workers/owned_actor.hpp"
+#include "runtime/workers/run_job.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+#include <mutex>
+
+namespace agora {
+
+/// A peer with a valid ticket asks for a pass over a volume.
+struct pass_request {
+  volume::CopyRequest request;
+  std::shared_ptr<raw_stream> stream;
+};
+
+/// Starts the surveys.
+struct transfers_start {
+  std::function<void()> wake;
+};
+
+} // namespace agora
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::pass_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::transfers_start)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::volume::TransferOrders)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::shared_ptr<agora::transfer_job>)
 
 namespace agora {
 
 namespace {
 
 namespace fs = std::filesystem;
-using namespace std::chrono_literals;
 
-std::vector<fs::path> entries_in(const fs::path& directory) {
-  std::vector<fs::path> all;
-  std::error_code code;
-  for (fs::directory_iterator at{directory, code}; !code && at != end(at);
-       at.increment(code))
-    all.push_back(at->path());
-  return all;
+/// The threads are for each phase of a transfer, or each disk.
+constexpr lane_limits transfer_lane_limits{.threads = 16, .waiting = 100'000};
+
+using transfers_actor = caf::typed_actor<
+  // From the agent: start(), follow() and run() of transfer_host.
+  caf::reacts_to<transfers_start>, caf::reacts_to<volume::TransferOrders>,
+  caf::reacts_to<std::shared_ptr<transfer_job>>,
+  // From the network. A refusal closes the stream.
+  caf::reacts_to<pass_request>,
+  // INTERNAL: time to count the volumes.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// The newest survey_machine::report(), which the agent reads in its own turn.
+struct published_survey {
+  std::mutex mutex;
+  std::string report;
+};
+
+struct open_transfer {
+  volume::TransferOrder order;
+  std::shared_ptr<transfer_worker> worker;
+  /// Clearing it ends the passes that are being served.
+  std::shared_ptr<std::atomic<bool>> is_served
+    = std::make_shared<std::atomic<bool>>();
+};
+
+struct transfers_state {
+  static inline const char* name = "volume transfers";
+
+  fs::path work_dir;
+  std::shared_ptr<std::atomic<uint64_t>> moved_bytes;
+  std::shared_ptr<published_survey> published;
+  std::function<void()> wake;
+  std::map<std::string, open_transfer> open;
+  survey_machine machine;
+  job_lane surveys{"volume surveys", transfer_lane_limits};
+  job_lane transfers{"transfers", transfer_lane_limits};
+};
+
+using transfers_self = transfers_actor::stateful_pointer<transfers_state>;
+
+status check_going_on(bool goes_on) {
+  return goes_on ? status{} : fail(errc::shutting_down, "cancelled");
 }
 
-/// The reverse of path_element, unless that has shortened the id.
-std::string id_of_directory(const fs::path& path) {
-  std::string id = path.filename();
-  for (size_t at = 0; (at = id.find('%', at)) != std::string::npos; ++at)
-    id.replace(at, 3, 1,
-               static_cast<char>(
-                 std::strtol(id.substr(at + 1, 2).c_str(), nullptr, 16)));
-  return id;
+void follow_orders(transfers_self self, const volume::TransferOrders& orders) {
+  auto& state = self->state;
+  auto ended = std::exchange(state.open, {});
+  std::set<std::string> ids;
+  for (const auto& order : orders.orders()) {
+    const auto& id = order.transfer().id();
+    ids.insert(id);
+    state.open.insert(ended.extract(id));
+    state.open[id].order = order;
+    *state.open[id].is_served = is_served(order);
+  }
+  for (const auto& [id, transfer] : ended)
+    *transfer.is_served = false;
+  state.machine.follow(std::move(ids));
 }
 
-/// Jobs may hang with a disk, so each keeps the host alive.
-class rsync_host final : public transfer_host,
-                         public std::enable_shared_from_this<rsync_host> {
+void run_transfer_job(transfers_self self,
+                      const std::shared_ptr<transfer_job>& job) {
+  auto& state = self->state;
+  const auto& transfer = job->order.transfer();
+  auto& worker = state.open.at(transfer.id()).worker;
+  if (!worker)
+    worker = std::make_shared<transfer_worker>(
+      state.work_dir, [moved = state.moved_bytes,
+                       stop = state.transfers.stop_token()](size_t bytes) {
+        *moved += bytes;
+        return check_going_on(!stop.stop_requested());
+      });
+  // Each phase has its threads, so that no stopped app waits for a first pass.
+  run_job(
+    self, state.transfers,
+    [worker, job](const std::stop_token&) {
+      return worker->run(*job);
+    },
+    [self, job](const status& outcome) {
+      job->outcome = outcome;
+      job->has_ended = true;
+      self->state.wake();
+    },
+    {.resource = std::to_string(transfer.phase()), .key = transfer.id()});
+}
+
+void serve_peer(transfers_self self, const pass_request& pass) {
+  auto& state = self->state;
+  auto open = state.open.find(pass.request.transfer());
+  if (open == state.open.end() || !is_served(open->second.order))
+    return;
+  pass.stream->watch = [is_wanted = open->second.is_served,
+                        stop = state.transfers.stop_token()](size_t) {
+    return check_going_on(*is_wanted && !stop.stop_requested());
+  };
+  for (const auto& tag : volumes_in(open->second.order.transfer().from()))
+    if (tag.volume()->id == pass.request.volume()) {
+      auto path = volume_directory(state.work_dir, tag);
+      run_job(
+        self, state.transfers,
+        [pass, path](const std::stop_token&) {
+          return serve_pass(*pass.stream, pass.request, path);
+        },
+        [path](const status& err) {
+          if (err)
+            logfmt::info("volume served in part path={} reason={}",
+                         path.string(), describe(err));
+        },
+        {.resource = pass.request.is_last() ? "serve last" : "serve"});
+    }
+}
+
+void publish_survey(transfers_state& state) {
+  auto report = state.machine.report().SerializeAsString();
+  const std::lock_guard lock{state.published->mutex};
+  if (std::exchange(state.published->report, report) != report)
+    state.wake();
+}
+
+void measure_disk(transfers_self self, const fs::path& root,
+                  const std::set<std::string>& abandoned) {
+  run_job(
+    self, self->state.surveys,
+    [root, abandoned](const std::stop_token&) {
+      return measure_volumes(root, abandoned);
+    },
+    [self, root](const result<volume::TransferReport>& uses) {
+      self->state.machine.measured(root, uses, self->clock().now());
+      publish_survey(self->state);
+    },
+    {.resource = root});
+}
+
+void count_disks(transfers_self self, const std::vector<fs::path>& roots) {
+  for (const auto& root : roots)
+    run_job(
+      self, self->state.surveys,
+      [work_dir = self->state.work_dir, root](const std::stop_token&) {
+        return count_volumes(work_dir, root);
+      },
+      [self, root](const result<disk_census>& census) {
+        auto next
+          = self->state.machine.counted(root, census, self->clock().now());
+        publish_survey(self->state);
+        count_disks(self, next.new_disks);
+        if (next.measures)
+          measure_disk(self, root, next.abandoned);
+      },
+      {.resource = root});
+}
+
+void await_count(transfers_self self) {
+  self->delayed_send(self, self->state.machine.interval(),
+                     caf::tick_atom::value);
+}
+
+transfers_actor::behavior_type
+volume_transfers(transfers_self self, const fs::path& work_dir,
+                 std::shared_ptr<std::atomic<uint64_t>> moved_bytes,
+                 std::shared_ptr<published_survey> published) {
+  self->state.work_dir = work_dir;
+  self->state.moved_bytes = std::move(moved_bytes);
+  self->state.published = std::move(published);
+  self->state.machine.start(volume_root(work_dir));
+  return {
+    [self](transfers_start& start) {
+      self->state.wake = std::move(start.wake);
+      await_count(self);
+    },
+    [self](const volume::TransferOrders& orders) {
+      follow_orders(self, orders);
+    },
+    [self](const std::shared_ptr<transfer_job>& job) {
+      run_transfer_job(self, job);
+    },
+    [self](const pass_request& pass) {
+      serve_peer(self, pass);
+    },
+    [self](caf::tick_atom) {
+      count_disks(self, self->state.machine.begin_counts());
+      if (!self->state.open.empty())
+        self->state.wake(); // For the progress.
+      await_count(self);
+    },
+  };
+}
+
+std::string make_ticket(uint16_t port, const std::string& key,
+                        const std::string& transfer) {
+  return std::to_string(port) + " " + encode_hex(hmac_sha256(key, transfer));
+}
+
+/// The agent's side of the actor.
+class rsync_host final : public transfer_host {
 public:
-  rsync_host(fs::path work_dir, uint16_t port)
-    : work_dir_(std::move(work_dir)), port_(port) {
+  rsync_host(caf::actor_system& system, const fs::path& work_dir, uint16_t port)
+    : ticket_(std::bind_front(make_ticket, port, secure_random(32))),
+      actor_(own_actor(
+        system.spawn(volume_transfers, work_dir, moved_bytes, published_))) {
     // nop
   }
 
   void start(std::function<void()> wake) override {
-    std::unique_ptr<job_lane> ended; // Joins its threads outside the lock.
-    ticker_ = {};
-    const std::lock_guard lock{mutex_};
-    wake_ = std::move(wake);
-    is_over_ = !wake_;
-    if (is_over_)
-      ended = std::move(lanes_);
+    if (wake)
+      caf::anon_send(*actor_, transfers_start{std::move(wake)});
     else
-      ticker_ = std::jthread{[this](const std::stop_token& stop) {
-        while (sleep_unless_stopped(stop, 1s))
-          tick();
-      }};
+      caf::anon_send_exit(*actor_, caf::exit_reason::user_shutdown);
   }
 
   void follow(const volume::TransferOrders& orders) override {
-    const std::lock_guard lock{mutex_};
-    auto before = std::exchange(open_, {});
-    for (const auto& order : orders.orders()) {
-      const auto& id = order.transfer().id();
-      open_.insert(before.extract(id));
-      open_[id].order = order;
-    }
-    for (auto& [root, disk] : disks_)
-      disk.is_outdated |= !before.empty() || !has_orders_;
     has_orders_ = true;
+    caf::anon_send(*actor_, orders);
   }
 
   std::string ticket(const std::string& transfer) override {
-    return std::to_string(port_) + " "
-           + encode_hex(hmac_sha256(key_, transfer));
+    return ticket_(transfer);
   }
 
   void run(std::shared_ptr<transfer_job> job) override {
-    const auto& transfer = job->order.transfer();
-    const std::lock_guard lock{mutex_};
-    auto& worker = open_.at(transfer.id()).worker;
-    if (!worker)
-      worker
-        = std::make_shared<transfer_worker>(work_dir_, [this](size_t bytes) {
-            moved_bytes += bytes;
-            return is_over_ ? fail(errc::shutting_down, "cancelled") : status{};
-          });
-    // Each phase has a lane, so that no stopped app waits for a first pass.
-    lanes_->post(
-      [self = shared_from_this(), worker, job] {
-        job->outcome = worker->run(*job);
-        job->has_ended = true;
-        self->wake();
-      },
-      {.resource = std::to_string(transfer.phase()), .key = transfer.id()});
+    caf::anon_send(*actor_, std::move(job));
   }
 
   void add_uses(volume::TransferReport& report) override {
-    const std::lock_guard lock{mutex_};
-    for (auto& [root, disk] : disks_) {
-      if (has_orders_)
-        disk.uses.clear_transfers();
-      report.MergeFrom(disk.uses);
-    }
-    // A disk that is not counted yet must not pass for an empty one.
-    if (has_ticked_ && std::ranges::all_of(disks_, [](const auto& entry) {
-          return entry.second.census.has_value();
-        })) {
-      auto& all = *report.mutable_census();
-      for (const auto& [root, disk] : disks_)
-        all.MergeFromString(*disk.census);
-    }
+    volume::TransferReport survey;
+    const std::lock_guard lock{published_->mutex};
+    survey.ParseFromString(published_->report);
+    // A transfer may have ended while the agent was down. The leader then sends
+    // orders only if a report names it.
+    if (has_orders_)
+      survey.clear_transfers();
+    report.MergeFrom(survey);
   }
 
-  void accept(raw_stream stream, const std::string& opening) {
-    volume::CopyRequest request;
-    if (!request.ParseFromString(opening)
-        || !is_same_secret(request.ticket(), ticket(request.transfer())))
-      return;
-    stream.watch
-      = [self = shared_from_this(), id = request.transfer()](size_t) {
-          const std::lock_guard lock{self->mutex_};
-          return self->serves(id) ? status{}
-                                  : fail(errc::shutting_down, "cancelled");
-        };
-    auto shared = std::make_shared<raw_stream>(std::move(stream));
-    const std::lock_guard lock{mutex_};
-    if (!serves(request.transfer()))
-      return;
-    for (const auto& tag :
-         volumes_in(open_[request.transfer()].order.transfer().from()))
-      if (tag.volume()->id == request.volume())
-        lanes_->post(
-          [shared, request, path = volume_directory(work_dir_, tag)] {
-            if (auto err = serve_pass(*shared, request, path))
-              logfmt::info("volume served in part path={} reason={}",
-                           path.string(), describe(err));
-          },
-          {.resource = request.is_last() ? "serve last" : "serve"});
+  stream_handler acceptor() const {
+    return [address = actor_->address(),
+            ticket = ticket_](raw_stream stream, const std::string& opening) {
+      pass_request pass{{}, std::make_shared<raw_stream>(std::move(stream))};
+      if (auto actor = caf::actor_cast<caf::actor>(address);
+          actor && pass.request.ParseFromString(opening)
+          && is_same_secret(pass.request.ticket(),
+                            ticket(pass.request.transfer())))
+        caf::anon_send(actor, std::move(pass));
+    };
   }
 
 private:
-  using clock = std::chrono::steady_clock;
-
-  struct open_transfer {
-    volume::TransferOrder order;
-    std::shared_ptr<transfer_worker> worker;
-  };
-
-  struct surveyed_disk {
-    volume::TransferReport uses;
-    clock::time_point due;
-    bool is_outdated = false;
-    /// A volume::DataCensus.
-    std::optional<std::string> census;
-    bool is_counting = false;
-  };
-
-  /// @pre The mutex is held.
-  bool serves(const std::string& id) const {
-    return !is_over_ && open_.contains(id) && is_served(open_.at(id).order);
-  }
-
-  void wake() {
-    const std::lock_guard lock{mutex_};
-    if (wake_)
-      wake_();
-  }
-
-  void tick() {
-    auto roots = stored_disk_links(work_dir_);
-    if (::access(volume_root(work_dir_).c_str(), F_OK) == 0)
-      roots.insert(volume_root(work_dir_));
-    std::unique_lock lock{mutex_};
-    for (const auto& root : roots)
-      if (auto& disk = disks_[root];
-          std::exchange(disk.is_outdated, false) || disk.due < clock::now()) {
-        disk.due = clock::time_point::max();
-        lanes_->post(
-          std::bind_front(&rsync_host::survey, shared_from_this(), root),
-          {.resource = root, .key = root});
-      }
-    // In a lane of its own, because measuring may take minutes.
-    for (auto& [root, disk] : disks_)
-      if (!std::exchange(disk.is_counting, true))
-        disk.is_counting = lanes_->post(
-          std::bind_front(&rsync_host::count, shared_from_this(), root),
-          {.resource = root / "census", .key = root / "census"});
-    if (!std::exchange(has_ticked_, true) || !open_.empty())
-      wake_(); // For the progress.
-  }
-
-  /// Lists the data that a disk has.
-  void count(const fs::path& root) {
-    volume::DataCensus found;
-    for (const auto& upper : entries_in(root))
-      if (!upper.filename().native().starts_with('.'))
-        for (const auto& directory : entries_in(upper)) {
-          auto& entry = *found.add_entries();
-          entry.set_role(id_of_directory(upper));
-          entry.set_id(id_of_directory(directory));
-          entry.set_data_id(adopt_data(directory));
-        }
-    const std::lock_guard lock{mutex_};
-    auto& disk = disks_[root];
-    disk.is_counting = false;
-    if (auto before = std::exchange(disk.census, found.SerializeAsString());
-        before != disk.census && wake_)
-      wake_();
-  }
-
-  bool is_abandoned(const std::string& name) {
-    const std::lock_guard lock{mutex_};
-    return has_orders_ && name.starts_with(staging_prefix)
-           && !open_.contains(name.substr(std::strlen(staging_prefix)));
-  }
-
-  /// Measures the volumes of a disk, and deletes what transfers have left
-  /// there.
-  void survey(const fs::path& root) {
-    auto began = clock::now();
-    volume::TransferReport found;
-    for (const auto& upper : entries_in(root))
-      if (is_abandoned(upper.filename())) {
-        for (const auto& staged : entries_in(upper))
-          static_cast<void>(remove_volume(staged));
-        static_cast<void>(purge_volumes(root));
-        ::rmdir(upper.c_str());
-      } else if (const std::string name = upper.filename();
-                 name.starts_with(staging_prefix)) {
-        // The transfer may have ended while the agent was down. The leader then
-        // sends orders only if a report names it.
-        found.add_transfers()->set_id(name.substr(std::strlen(staging_prefix)));
-      } else if (!upper.filename().native().starts_with('.')) {
-        for (const auto& directory : entries_in(upper)) {
-          auto& use = *found.add_uses();
-          use.set_role(id_of_directory(upper));
-          use.set_id(id_of_directory(directory));
-          use.set_bytes(disk_usage(directory));
-        }
-      }
-    {
-      const std::lock_guard lock{mutex_};
-      disks_[root].uses = std::move(found);
-      // Measuring takes at most 1 % of the time, but is not put off for hours.
-      disks_[root].due
-        = clock::now()
-          + std::clamp<clock::duration>(100 * (clock::now() - began), 10s, 1h);
-    }
-    wake();
-  }
-
-  const fs::path work_dir_;
-  const uint16_t port_;
-  const std::string key_ = secure_random(32);
-  std::atomic<bool> is_over_ = false;
-  std::mutex mutex_;
-  std::function<void()> wake_;
+  std::function<std::string(const std::string&)> ticket_;
+  std::shared_ptr<published_survey> published_
+    = std::make_shared<published_survey>();
   bool has_orders_ = false;
-  bool has_ticked_ = false;
-  std::map<std::string, open_transfer> open_;
-  std::map<fs::path, surveyed_disk> disks_;
-  std::unique_ptr<job_lane> lanes_ = std::make_unique<job_lane>(
-    "transfers", lane_limits{.threads = 16, .waiting = 100'000});
-  std::jthread ticker_;
+  owned_actor actor_;
 };
 
 } // namespace
 
-std::shared_ptr<transfer_host>
-make_rsync_host(caf::actor_system& system, fs::path work_dir, uint16_t port) {
-  auto host = std::make_shared<rsync_host>(std::move(work_dir), port);
-  node_network::of(system).serve_streams(
-    std::bind_front(&rsync_host::accept, host));
-  return host;
+rsync_host_handles make_rsync_host(caf::actor_system& system,
+                                   const fs::path& work_dir, uint16_t port) {
+  auto host = std::make_shared<rsync_host>(system, work_dir, port);
+  return {host, host->acceptor()};
 }
 
 } // namespace agora

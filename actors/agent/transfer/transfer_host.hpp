@@ -55,7 +55,8 @@ public:
   virtual void add_uses(volume::TransferReport& report) = 0;
 
   /// The traffic of the moves to this agent since its start.
-  std::atomic<uint64_t> moved_bytes = 0;
+  const std::shared_ptr<std::atomic<uint64_t>> moved_bytes
+    = std::make_shared<std::atomic<uint64_t>>();
 };
 
 } // namespace agora

@@ -26,7 +26,7 @@ public:
   std::optional<std::string> advance(transfer_host& host,
                                      const agent_books& books);
 
-  /// Set by the host's threads.
+  /// Set by the host, from any thread.
   const std::shared_ptr<std::atomic<bool>> has_news
     = std::make_shared<std::atomic<bool>>();
 

@@ -5,4 +5,5 @@ agora_test(actors_agent_actor_test
           containerizer_test.cpp custom_executor_recovery_test.cpp
           custom_executor_test.cpp
           executor_driver_test.cpp gone_agent_test.cpp launch_ids_test.cpp
-  DEPENDS agora::actors_agent)
+          log_shipper_test.cpp rsync_host_test.cpp
+  DEPENDS agora::actors_agent agora::actors_agent_transfer)
