@@ -86,6 +86,7 @@ class DaskTest(ClusterTest):
                 ({"memory": "1G"}, TypeError, "no 'memory'; use mem"),
                 ({"mem": "much"}, agora.Refused, "mem"),
                 ({"network": "bridge"}, ValueError, "on the bridge"),
+                ({"image": "python"}, agora.Refused, "agora network enable"),
                 ({"scheduler_options": {"port": 1}}, TypeError, "port")):
             with self.subTest(arguments), self.assertRaisesRegex(kind, text):
                 agora.dask.Cluster(**arguments)

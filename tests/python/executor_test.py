@@ -215,6 +215,18 @@ class ExecutorTest(PoolTest):
         with self.assertRaisesRegex(TypeError, "no 'gang'.* cpus,"):
             _handshake.check_worker_keys(self.client, {"gang": 2})
 
+    def test_an_image_gets_the_bridge_unless_the_keys_choose(self):
+        """long/image_test.py runs such workers."""
+        for keys, wanted in (
+                ({"image": "python"}, True),
+                ({"container": {"docker": {"image": "python"}}}, True),
+                ({"image": "python", "network": "host"}, False),
+                ({"image": "python", "portDefinitions": [{}]}, False),
+                ({"image": None, "container": None}, False)):
+            stored = self.client.job(self.pool(**keys).job)["definition"]
+            self.assertEqual("bridge" in str(stored.get("networks")), wanted,
+                             keys)
+
     def test_bad_settings_name_their_cause(self):
         for key, value, kind in (
                 ("max_workers", 0, ValueError), ("retries", "2", ValueError),

@@ -46,8 +46,19 @@ def has_image(keys: Json) -> bool:
             or "docker" in (keys.get("container") or {}))
 
 
-def worker_job(job: str, keys: Json, python: str | None) -> Json:
+def with_default_network(keys: Json, network: str) -> Json:
+    """Keeps an image from the host's loopback, unless `keys` ask for that."""
     keys = {key: value for key, value in keys.items() if value is not None}
+    docker = keys.get("container", {}).get("docker") or {}
+    has_chosen = docker.get("network") or any(
+        map(keys.get, ("network", "networks", "portDefinitions")))
+    if has_chosen or not has_image(keys):
+        return keys
+    return {**keys, "network": network}
+
+
+def worker_job(job: str, keys: Json, python: str | None) -> Json:
+    keys = with_default_network(keys, "bridge")
     pythons = ["python%d.%d" % sys.version_info[:2], "python3"]
     if not has_image(keys):
         # Agents that share the client's environment then have its packages.

@@ -32,7 +32,8 @@ from . import _dask_worker
 from ._answers import Json
 from ._client import Client
 from ._dask_comm import PREFIX, Tunnel, tunnels
-from ._errors import Error
+from ._errors import Error, Refused
+from ._handshake import with_default_network
 from ._requirements import Requirements, read_requirements
 from ._worker import Worker
 from ._workers import START_ROUNDS_LIMIT, WARN_AFTER_SECONDS, Workers
@@ -51,9 +52,14 @@ def _check_count(name: str, count: object) -> None:
         raise ValueError(f"{name} must be an integer from 0 to {WORKERS_LIMIT}")
 
 
-def _job_keys(keys: Json) -> Json:
-    """Adds a port for other workers, and the variables of Dask's nanny."""
-    keys = {key: value for key, value in keys.items() if value is not None}
+def _job_keys(client: Client, keys: Json) -> Json:
+    """Adds a way to other workers, and the variables of Dask's nanny."""
+    keys = with_default_network(keys, "cluster")
+    if keys.get("network") == "cluster" and not client.api(
+            "GET", "network", name="/python").get("settings"):
+        raise Refused("these workers reach each other on the cluster network, "
+                      "which is off: run `agora network enable`, or pass "
+                      "network='host' to share the agents' own network")
     modes = {one.get("mode", "container") for one in keys.get("networks", [])}
     modes.add(keys.get("network", "host"))
     if modes & {"bridge", "container/bridge"}:
@@ -114,7 +120,8 @@ class Cluster(DaskCluster):
         self._target = self._false_starts = self._starved_seconds = 0
         self._paused_until, self._failure = 0.0, ""
         self._tasks = Workers(
-            client, "dask", _job_keys({"cpus": cpus, "mem": mem, **definition}),
+            client, "dask",
+            _job_keys(client, {"cpus": cpus, "mem": mem, **definition}),
             self._serve, lambda one: self._soon(self._note_end, one), python,
             wait_timeout, show_output, files)
         #: The id of the workers' job.
