@@ -9,6 +9,7 @@ import internet
 from host import REGISTRY
 from peers import wait
 from projects import LOOP, ProjectTest
+from tutorial_test import BLOCK, ROOT
 
 
 class RulesTest(ProjectTest):
@@ -252,11 +253,26 @@ class RulesTest(ProjectTest):
             r"(?s)one\n.*CapEff:\t0+\n.*NoNewPrivs:\t1")
 
     def test_an_older_project_is_told_and_takes_the_rules(self):
-        self.enter("older", app={"volumes": ["./data:/data"]})
+        def enter(**keys):
+            self.enter("older", app={"volumes": ["./data:/data"]}, db={
+                "image": f"{REGISTRY}/store",
+                "x-agora": {"minReadySeconds": 0, **keys}})
+
+        enter()
         self.up("--docker-rules=false")
+        self.inside("echo kept >/store/row", "db")
         self.inside("echo row >/data/rows")
         self.type("mkdir data; echo stale >data/rows")
         self.assertIn("`agora up --docker-rules`", self.up(status=1))
         self.assertIn("nothing to change", self.up("--docker-rules=false"))
-        self.assertIn("not sent", self.up("--docker-rules"))
+        self.assertIn("discardVolumes", self.up("--docker-rules", 1))
+
+        page = (ROOT / "docs/running/compose.md").read_text()
+        recipe = BLOCK.search(page.split("## Older projects")[1])[1]
+        output = ""
+        for line in recipe.replace("/shop/", "/older/").splitlines():
+            enter(**{"discardVolumes": True} if "discardVol" in line else {})
+            output += self.type(line.replace(":/data", ":/store"))
+        self.assertIn("not sent", output)
+        self.assertEqual(self.inside("cat /store/row", "db"), "kept")
         self.assertEqual(self.inside("cat /proc/1/comm /data/rows"), "sh\nrow")
