@@ -92,9 +92,11 @@ public:
     return false;
   }
 
-  /// Blocks until the ports of all earlier `guard_ports` are closed.
-  virtual status await_port_guards() {
-    return {};
+  /// Calls `done`, on any thread, once the ports of all earlier `guard_ports`
+  /// are closed.
+  virtual void
+  after_port_guards(const std::function<void(const status&)>& done) {
+    done({});
   }
 
   virtual void unguard_ports(const container_id&) {

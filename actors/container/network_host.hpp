@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <caf/fwd.hpp>
+
 #include <functional>
 #include <map>
 #include <optional>
@@ -14,6 +16,14 @@ namespace agora {
 class network_host {
 public:
   virtual ~network_host() = default;
+
+  /// Before `start`, and before any container is set up or cleaned up.
+  virtual void spawn_actors(caf::actor_system&) {
+  }
+
+  /// After the last container's job. Earlier changes are still carried out.
+  virtual void stop_actors() {
+  }
 
   /// @param wake Called from any thread when a report may be due. An empty
   ///        one says that the agent has ended.

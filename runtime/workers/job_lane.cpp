@@ -161,7 +161,8 @@ struct job_lane::queue : std::enable_shared_from_this<queue> {
     std::unique_lock lock{mutex};
     {
       const std::lock_guard guard{totals->mutex};
-      totals->jobs.add(1, job->began, turn_counter::clock::now());
+      auto now = turn_counter::clock::now();
+      totals->jobs.add(1, limits.is_watch ? now : job->began, now);
     }
     const auto& [resource, key, owner] = job->tags;
     busy_keys.erase(key);
@@ -323,6 +324,8 @@ void read_lane_loads(work_loads& lanes, work_loads& actors) {
     lanes[name].refused += totals.refused;
   }
   for (auto* lane : all_lanes().queues) {
+    if (lane->limits.is_watch)
+      continue;
     const std::lock_guard guard{lane->mutex};
     auto now = turn_counter::clock::now();
     lanes[lane->name].waiting += lane->waiting.size();

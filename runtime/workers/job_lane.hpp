@@ -22,6 +22,8 @@ struct lane_limits {
   /// behind that take longer, so a job must own all that it uses. Without a
   /// limit, jobs may refer to the lane's owner.
   std::optional<std::chrono::milliseconds> grace = std::chrono::seconds{2};
+  /// Its jobs wait for a change, so `agora runtime` counts no time for them.
+  bool is_watch = false;
 };
 
 /// What a job shares with the other jobs of its lane. All are optional.

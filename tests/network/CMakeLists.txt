@@ -10,4 +10,4 @@ endforeach()
 
 agora_test(network_kernel_test INTEGRATION
   SOURCES many_peers_test.cpp task_links_test.cpp
-  DEPENDS agora::actors_agent_network_driver)
+  DEPENDS agora::actors_agent_network_driver agora::runtime_node)

@@ -4,8 +4,13 @@
 // A real driver among more peers than it pings. A peer is alive if loopback has
 // its gateway's address.
 #include "actors/agent/network/network_driver.hpp"
+#include "runtime/node/node_config.hpp"
 #include "tests/network/kernel_fixture.hpp"
 #include "tests/support/network_updates.hpp"
+
+#include <caf/actor_system.hpp>
+
+#include <condition_variable>
 
 namespace agora::network {
 
@@ -20,11 +25,13 @@ public:
     KernelTest::SetUp();
     if (IsSkipped() || HasFatalFailure())
       return;
-    rules_.emplace(firewall::rule_settings{"test", "172.27.0.0/20"},
-                   "/run/work/network/rules");
     driver.emplace(
       agent_network_settings{"/run/work", {}, {}, "198.18.0.1", 0, {"root"}},
-      *rules_);
+      std::make_shared<firewall::rule_keeper>(
+        firewall::rule_settings{"test", "172.27.0.0/20"},
+        "/run/work/network/rules"));
+    // Only now, so that its threads are in the new namespaces.
+    driver->spawn_actors(system_.emplace(config_));
     driver->start([this] {
       const std::lock_guard guard{mutex_};
       has_news_ = true;
@@ -37,6 +44,12 @@ public:
       silent = report.state().condition().peers_size();
       return silent > 0;
     }));
+  }
+
+  void TearDown() override {
+    if (driver)
+      driver->stop_actors();
+    system_.reset();
   }
 
   bool await_report(const std::function<bool(const Report&)>& is_awaited) {
@@ -63,17 +76,15 @@ public:
   }
 
   int silent = 0;
+  std::optional<network_driver> driver;
 
 private:
   std::mutex mutex_;
   std::condition_variable woken_;
   bool has_news_ = false;
   uint64_t sequence_ = 0;
-  std::optional<firewall::rule_keeper> rules_;
-
-public:
-  /// Last, because its threads use the others.
-  std::optional<network_driver> driver;
+  node_config config_;
+  std::optional<caf::actor_system> system_;
 };
 
 TEST_F(ManyPeersTest, MachineThatDiedUnwatchedGetsNoFirstConnection) {

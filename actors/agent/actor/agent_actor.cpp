@@ -200,14 +200,21 @@ with.is_secure = options.guard != nullptr;
   keepers.maker = keeper();
   keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;
   keepers.janitor = state.seams.file_threads ? keeper() : keepers.maker;
+  if (state.seams.network)
+    state.seams.network->spawn_actors(self->system());
   state.containers
     = self->spawn<caf::linked>(containerizer, std::move(with),
                                state.seams.make_launcher, std::move(keepers));
-  if (state.seams.network)
-    state.seams.network->start([address = self->address()] {
+  if (const auto& network = state.seams.network) {
+    // The containerizer's last jobs may still withdraw rules.
+    state.containers->attach_functor([network] {
+      network->stop_actors();
+    });
+    network->start([address = self->address()] {
       if (auto alive = caf::actor_cast<caf::actor>(address))
         caf::anon_send(alive, caf::flush_atom::value);
     });
+  }
   if (state.seams.transfers)
     state.seams.transfers->start(
       [address = self->address(), has_news = state.transfers.has_news] {

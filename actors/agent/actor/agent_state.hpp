@@ -33,7 +33,7 @@ namespace agora {
 struct agent_state {
   static inline const char* name = "agent";
 
-  /// The network's threads may outlive the actor system.
+  /// These seams may outlive the agent.
   ~agent_state() {
     if (seams.network)
       seams.network->start({});

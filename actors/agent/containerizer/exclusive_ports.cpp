@@ -253,14 +253,17 @@ bool has_guarded_ports(containerizer_ptr self, const container_start& what) {
 void probe_ports(containerizer_ptr self, const held_container& which) {
   if (!has_guarded_ports(self, which.what))
     return probe_exclusive_ports(self, which);
-  on_host(self, self->state.port_jobs,
-          std::mem_fn(&container_host::await_port_guards),
-          [self, id = which.what.container](const status& err) {
-            if (err)
-              cannot_start(self, id, err);
-            else if (const auto* guarded = find_container(self, id))
-              probe_exclusive_ports(self, *guarded);
-          });
+  auto resume = [self, id = which.what.container](const status& err) {
+    if (err)
+      cannot_start(self, id, err);
+    else if (const auto* guarded = find_container(self, id))
+      probe_exclusive_ports(self, *guarded);
+  };
+  self->state.options.host->after_port_guards(
+    [address = self->address(), resume](const status& err) {
+      if (auto alive = caf::actor_cast<caf::actor>(address))
+        caf::anon_send(alive, actor_continuation{std::bind_front(resume, err)});
+    });
 }
 
 void watch_ports(containerizer_ptr self) {

@@ -30,7 +30,7 @@ struct own_generations {
 /// Whether this machine can load the table of guests. Blocks.
 bool can_load_table(const rule_settings& settings);
 
-/// Carries a RuleState out with nft and iptables. For one thread; its calls
+/// Carries a RuleState out with nft and iptables. Not thread-safe; its calls
 /// block.
 class kernel_rules {
 public:

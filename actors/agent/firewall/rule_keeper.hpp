@@ -2,13 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/firewall/kernel_rules.hpp"
+#include "actors/agent/firewall/rule_actor.hpp"
 
-#include <condition_variable>
-#include <filesystem>
-#include <functional>
+#include <caf/actor.hpp>
+
+#include <atomic>
 #include <mutex>
-#include <thread>
 
 namespace agora::firewall {
 
@@ -17,20 +16,19 @@ namespace agora::firewall {
 network::RuleState resume_state(network::RuleState stored,
                                 const std::string& boot);
 
-/// Stores the addresses of `hosts` in `state`. A name without one keeps its
-/// last addresses: a resolver that fails must not shut the balancers out.
-/// @returns those names.
-std::vector<std::string> resolve_machines(
-  const network::Machines& hosts, network::RuleState& state,
-  const std::function<std::vector<std::string>(const std::string&)>& resolve);
-
 /// The one owner of an agent's rules for the bridge, for host ports and in the
-/// machine's firewall. Its thread starts once there is work, and restores what
-/// others remove. Thread-safe.
-class rule_keeper {
+/// machine's firewall. It passes each change to its actor, which also restores
+/// what others remove. Thread-safe.
+class rule_keeper : public std::enable_shared_from_this<rule_keeper> {
 public:
   /// It changes nothing yet, since `agorad check` runs beside a live agent.
   rule_keeper(rule_settings settings, std::filesystem::path file);
+
+  /// Before any change. The actor keeps this object until `stop_actor`.
+  void spawn_actor(caf::actor_system& system);
+
+  /// Earlier changes are still carried out.
+  void stop_actor();
 
   /// For an agent that is up.
   void start();
@@ -39,6 +37,10 @@ public:
   void hold_ports(const std::string& container,
                   const std::set<uint32_t>& assigned, const ranges& others);
   void release_ports(const std::string& container);
+
+  /// Calls `done`, in the actor, once the ports of all earlier `hold_ports` are
+  /// closed.
+  void after_held_ports(std::function<void(const status&)> done);
 
   bool guards_ports() const {
     return settings_.scope != port_scope::open;
@@ -59,9 +61,6 @@ public:
 
   // -- these block ------------------------------------------------------------
 
-  /// Returns once the ports of all earlier `hold_ports` are closed.
-  status await_held_ports();
-
   /// Whether a guest may have an address. If not, CNI's plugins must make its
   /// rules, which do not come back after a flush.
   bool takes_guests(bool maps_udp);
@@ -75,37 +74,21 @@ public:
   void set_network(const std::optional<network::RuleState::Network>& network);
 
 private:
-  using guard = std::unique_lock<std::mutex>;
+  using state_change = decltype(rule_edit::change);
 
-  void note_change();
-  status await_change(guard& lock);
-  status await_revision(guard& lock);
-  void keep(const std::stop_token& stop);
-  void look_up_machines(guard& lock);
-  void retry_lookup(guard& lock);
-  void follow_discovery(guard& lock);
+  void send_change(state_change change);
+  status await_change(state_change change);
   std::vector<doctor::Firewall::Problem> problems() const;
 
   const rule_settings settings_;
   const std::filesystem::path file_;
+  const std::shared_ptr<rule_effects> effects_;
   std::atomic<bool> can_load_ = false;
+  caf::actor actor_;
 
+  /// A copy for reports, so that they wait for no actor.
   mutable std::mutex mutex_;
-  std::condition_variable_any changed_;
-  network::RuleState state_;
-  /// They may be names, which the thread looks up.
-  std::optional<network::Machines> new_machines_;
-  /// Of the last lookup. Only the thread uses these three.
-  network::Machines hosts_;
-  std::vector<std::string> unresolved_;
-  std::chrono::steady_clock::time_point lookup_due_;
-  own_generations own_generations_;
-  uint64_t revision_ = 0;
-  uint64_t applied_ = 0;
-  rule_outcome outcome_;
-
-  /// Last, because it uses the others until it is joined.
-  std::jthread thread_;
+  rule_snapshot snapshot_;
 };
 
 } // namespace agora::firewall

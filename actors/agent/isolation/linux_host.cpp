@@ -82,13 +82,14 @@ public:
       work_dir_(work_dir),
       fetcher_(std::move(fetcher)),
       images_(work_dir),
-      rules_(rule_settings_of(settings, work_dir), work_dir / "network/rules"),
+      rules_(std::make_shared<firewall::rule_keeper>(
+        rule_settings_of(settings, work_dir), work_dir / "network/rules")),
       network_({work_dir, settings.cni,
                 network_obstacle(planner_.facts().support, networks),
                 settings.network_address, settings.network_mtu,
                 settings.network_users, settings.master_ports},
                rules_),
-      groups_(work_dir, settings.cni, networks, network_, rules_) {
+      groups_(work_dir, settings.cni, networks, network_, *rules_) {
     network::adopt_tasks(network_, work_dir / "groups");
     const auto& facts = planner_.facts();
     if (settings.disk_interval.count() > 0)
@@ -163,19 +164,20 @@ public:
 
   void guard_ports(const container_id& container,
                    const container_config& config) override {
-    rules_.hold_ports(container.text(), config.assigned_ports, config.ports);
+    rules_->hold_ports(container.text(), config.assigned_ports, config.ports);
   }
 
   bool guards_ports(const container_config& config) const override {
-    return rules_.guards_ports() && !config.assigned_ports.empty();
+    return rules_->guards_ports() && !config.assigned_ports.empty();
   }
 
-  status await_port_guards() override {
-    return rules_.await_held_ports();
+  void
+  after_port_guards(const std::function<void(const status&)>& done) override {
+    rules_->after_held_ports(done);
   }
 
   void unguard_ports(const container_id& container) override {
-    rules_.release_ports(container.text());
+    rules_->release_ports(container.text());
   }
 
   bool destroy_cgroups(const std::string& key) override {
@@ -469,7 +471,7 @@ private:
     = ::access(csi_root(work_dir_).c_str(), F_OK) == 0;
   fetcher_settings fetcher_;
   image_cache images_;
-  firewall::rule_keeper rules_;
+  std::shared_ptr<firewall::rule_keeper> rules_;
   mutable network::network_driver network_;
   container_groups groups_;
   std::unique_ptr<disk_meter> meter_;

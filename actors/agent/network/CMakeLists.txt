@@ -9,7 +9,9 @@ agora_library(actors/agent/network
 agora_library(actors/agent/network_driver
   SOURCES address_leases.cpp builtin_ptp.cpp kernel_network.cpp
           machine_survey.cpp neighbour_table.cpp netlink_socket.cpp
-          network_driver.cpp peer_pings.cpp task_attachment.cpp task_links.cpp
+          network_actor.cpp network_driver.cpp network_effects.cpp
+          network_upkeep.cpp peer_pings.cpp task_attachment.cpp task_flows.cpp
+          task_links.cpp
           task_sockets.cpp tracked_flows.cpp tunnel_links.cpp view_store.cpp
   DEPENDS agora::actors_agent_firewall agora::actors_agent_network
           ${AGORA_LIBMNL})

@@ -11,7 +11,7 @@
 
 namespace agora::network {
 
-/// Carries plans out with nft, ip and wg. For one thread; its calls block.
+/// Carries plans out with nft, ip and wg. Not thread-safe; its calls block.
 class kernel_network {
 public:
   kernel_network(std::filesystem::path key_file, firewall::rule_keeper& rules)

@@ -7,3 +7,7 @@ agora_test(actors_agent_actor_test
           executor_driver_test.cpp gone_agent_test.cpp launch_ids_test.cpp
           log_shipper_test.cpp rsync_host_test.cpp
   DEPENDS agora::actors_agent agora::actors_agent_transfer)
+
+agora_test(actors_agent_network_actor_test
+  SOURCES network_actor_test.cpp rule_actor_test.cpp
+  DEPENDS agora::actors_agent_network_driver)

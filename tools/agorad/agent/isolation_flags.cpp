@@ -8,6 +8,7 @@
 #include "actors/agent/isolation/linux_host.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/volume_disks.hpp"
+#include "actors/container/network_host.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
@@ -16,6 +17,7 @@
 #include "runtime/messaging/tcp_socket.hpp"
 #include "runtime/network/address_plan.hpp"
 #include "runtime/node/command_line.hpp"
+#include "runtime/node/node_config.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/user_lookup.hpp"
 #include "runtime/resources/reservations.hpp"
@@ -24,6 +26,7 @@
 #include "tools/agorad/local_cluster.hpp"
 #include "tools/agorad/work_directory.hpp"
 
+#include <caf/actor_system.hpp>
 #include <sys/mount.h>
 
 #include <algorithm>
@@ -324,6 +327,10 @@ void remove_containers(const std::filesystem::path& work_dir,
   auto host = make_linux_host(settings, work_dir, {});
   if (!host)
     return;
+  // Its end waits until the containers' rules are gone.
+  node_config config{1};
+  caf::actor_system system{config};
+  (*host)->cluster_network()->spawn_actors(system);
   for (const auto& record : records)
     (*host)->destroy_cgroups(record.path().stem());
   for (const auto& container : (*host)->list())
@@ -331,6 +338,7 @@ void remove_containers(const std::filesystem::path& work_dir,
         err || (err = (*host)->remove_files(container)))
       std::fprintf(stderr, "agorad local: %s\n",
                    printable(text_of(err)).c_str());
+  (*host)->cluster_network()->stop_actors();
 }
 
 } // namespace agora
