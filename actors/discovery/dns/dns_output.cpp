@@ -30,7 +30,7 @@ bool serves_tenant(const std::vector<std::string>& tenants,
 }
 
 /// The host follower's jobs share it, and may outlive the output.
-struct served_names {
+struct shared_name_table {
   std::mutex mutex;
   name_table names;
 };
@@ -117,7 +117,8 @@ private:
   /// Only the server's thread uses it.
   source_filter sources_;
   /// Its mutex also guards the next four.
-  std::shared_ptr<served_names> served_ = std::make_shared<served_names>();
+  std::shared_ptr<shared_name_table> served_
+    = std::make_shared<shared_name_table>();
   answer_table answers_;
   steady_time answered_at_;
   bool is_loaded_ = false;
