@@ -21,8 +21,8 @@ struct rule_outcome {
 };
 
 /// Two generations of nftables between which only the cluster network's table
-/// has changed.
-struct own_generations {
+/// has changed. Aligned, so that an atomic one needs no libatomic.
+struct alignas(uint64_t) own_generations {
   uint32_t first = 0;
   uint32_t last = 0;
 };
