@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/shipping/log_sources.hpp"
+#include "actors/agent/shipping/shipped_sources.hpp"
 
 namespace agora {
 

@@ -21,7 +21,7 @@ namespace {
 constexpr std::chrono::milliseconds shipping_interval{1'000};
 
 using shipper_actor = caf::typed_actor<
-  // From the agent, as log_sources::take() describes them.
+  // From the agent, as shipped_sources::take() describes them.
   caf::reacts_to<otlp::Source>, caf::reacts_to<containers_forget>,
   caf::reacts_to<containers_known>,
   // INTERNAL: time for the next batch.
@@ -35,10 +35,11 @@ struct shipper_state {
   wall_clock clock;
   std::shared_ptr<shipping_report> report;
   /// Only the jobs of `files` use it, one at a time and in order.
-  std::shared_ptr<log_sources> sources;
+  std::shared_ptr<shipped_sources> sources;
   delivery_machine machine;
   bool is_stopping = false;
-  job_lane files{"shipped files", {.waiting = 2 * log_sources::sources_limit}};
+  job_lane files{"shipped files",
+                 {.waiting = 2 * shipped_sources::sources_limit}};
   /// Apart, so that new tasks are recorded while the receiver hangs.
   job_lane requests{"log receiver", {.grace = std::chrono::seconds{3}}};
 };
@@ -63,7 +64,7 @@ template <class Update>
 void update_sources(shipper_self self, Update update) {
   change_sources(
     self,
-    [update = std::move(update)](log_sources& sources) {
+    [update = std::move(update)](shipped_sources& sources) {
       sources.take(update);
     },
     [self](const status& failure) {
@@ -84,7 +85,7 @@ void commit_batch(shipper_self self, const shared_batch& batch) {
     return await_batch(self, shipping_interval);
   change_sources(
     self,
-    [batch](log_sources& sources) {
+    [batch](shipped_sources& sources) {
       sources.commit(*batch);
     },
     [self, more = batch->more](const status&) {
@@ -156,9 +157,11 @@ void read_batch(shipper_self self) {
 /// output of the newest tasks, and repeat the last batch.
 void stop_shipping(shipper_self self, const caf::exit_msg& exit) {
   self->state.is_stopping = true;
+  // Its owner is gone, and a job does not keep an actor alive.
+  const caf::strong_actor_ptr alive{self->ctrl()};
   change_sources(
-    self, [](log_sources&) {},
-    [self, reason = exit.reason](const status&) {
+    self, [](shipped_sources&) {},
+    [self, alive, reason = exit.reason](const status&) {
       self->quit(reason);
     });
 }
@@ -171,11 +174,11 @@ shipper(shipper_self self, const std::filesystem::path& work_dir,
   state.send = std::move(send);
   state.clock = std::move(clock);
   state.report = report;
-  state.sources = std::make_shared<log_sources>(work_dir, report);
+  state.sources = std::make_shared<shipped_sources>(work_dir, report);
   self->set_exit_handler([self](const caf::exit_msg& exit) {
     stop_shipping(self, exit);
   });
-  change_sources(self, &log_sources::load, [self](const status&) {
+  change_sources(self, &shipped_sources::load, [self](const status&) {
     read_batch(self);
   });
   return {

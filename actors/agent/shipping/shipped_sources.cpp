@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/shipping/log_sources.hpp"
+#include "actors/agent/shipping/shipped_sources.hpp"
 
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/replace_file.hpp"
@@ -12,13 +12,13 @@
 
 namespace agora {
 
-log_sources::log_sources(const std::filesystem::path& work_dir,
-                         std::shared_ptr<shipping_report> report)
+shipped_sources::shipped_sources(const std::filesystem::path& work_dir,
+                                 std::shared_ptr<shipping_report> report)
   : directory_(work_dir / "shipping"), report_(std::move(report)) {
   // nop
 }
 
-void log_sources::take(const otlp::Source& source) {
+void shipped_sources::take(const otlp::Source& source) {
   const std::string container
     = std::filesystem::path{source.sandbox()}.filename();
   if (sources_.size() >= sources_limit)
@@ -27,7 +27,7 @@ void log_sources::take(const otlp::Source& source) {
     store(container);
 }
 
-void log_sources::take(const containers_forget& ended) {
+void shipped_sources::take(const containers_forget& ended) {
   for (const auto& id : ended.containers)
     if (auto at = sources_.find(id.text()); at != sources_.end()) {
       const auto& stored = at->second.stored;
@@ -40,13 +40,13 @@ void log_sources::take(const containers_forget& ended) {
     }
 }
 
-void log_sources::take(const containers_known& running) {
+void shipped_sources::take(const containers_known& running) {
   for (auto& [container, source] : sources_)
     source.has_ended
       = std::ranges::count(running.containers, container_id{container}) == 0;
 }
 
-void log_sources::load() {
+void shipped_sources::load() {
   ::mkdir(directory_.c_str(), 0700);
   std::error_code error;
   for (std::filesystem::directory_iterator at{directory_, error};
@@ -66,19 +66,19 @@ void log_sources::load() {
   }
 }
 
-void log_sources::store(const std::string& container) {
+void shipped_sources::store(const std::string& container) {
   auto bytes = sources_.at(container).stored.SerializeAsString();
   if (replace_file(directory_ / container, bytes))
     report_->set_problem("cannot store its positions in "
                          + directory_.string());
 }
 
-void log_sources::forget(const std::string& container) {
+void shipped_sources::forget(const std::string& container) {
   ::unlink((directory_ / container).c_str());
   sources_.erase(container);
 }
 
-log_batch log_sources::collect(int64_t batch_bytes) {
+log_batch shipped_sources::collect(int64_t batch_bytes) {
   log_batch made;
   for (auto left = sources_.size(); left > 0 && made.bytes < batch_bytes;
        --left) {
@@ -107,7 +107,7 @@ log_batch log_sources::collect(int64_t batch_bytes) {
   return made;
 }
 
-void log_sources::commit(const log_batch& sent) {
+void shipped_sources::commit(const log_batch& sent) {
   for (const auto& [container, page] : sent.pages) {
     report_->count("lost_bytes", page.lost_bytes);
     report_->count("lines_cut", page.cut_lines);

@@ -21,12 +21,12 @@ struct log_batch {
 
 /// The sandboxes whose output is shipped, and how far it has been sent. Each
 /// call may block on the disk. Not thread-safe.
-class log_sources {
+class shipped_sources {
 public:
   static constexpr size_t sources_limit = 100'000;
 
-  log_sources(const std::filesystem::path& work_dir,
-              std::shared_ptr<shipping_report> report);
+  shipped_sources(const std::filesystem::path& work_dir,
+                  std::shared_ptr<shipping_report> report);
 
   /// Reads the positions that an earlier agent process has stored.
   void load();
