@@ -37,6 +37,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 
 #include <algorithm>
 #include <csignal>
@@ -44,8 +45,6 @@
 #include <memory>
 #include <mutex>
 #include <unistd.h>
-
-#include <sys/utsname.h>
 
 namespace agora {
 
@@ -340,10 +339,9 @@ result<running_node> start(const agent_node_settings& settings,
   if (!seams)
     return seams.error();
   seams->checkpoints = disk.get();
-  auto rsync = make_rsync_host(
-    system, work_dir, settings.common.advertised_at(listener.port).port);
-  seams->transfers = std::move(rsync.host);
-  node_network::of(system).serve_streams(std::move(rsync.accept));
+  seams->transfers
+    = make_rsync_host(system, &node_network::of(system), work_dir,
+                      settings.common.advertised_at(listener.port).port);
   auto failure = std::make_shared<disk_failure>(control);
   seams->writer
     = spawn_checkpoint_writer(system, *disk, [failure](const status& why) {

@@ -6,6 +6,7 @@
 #include "actors/agent/transfer/survey_machine.hpp"
 #include "actors/agent/transfer/transfer_worker.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/messaging/node_network.hpp"
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/workers/owned_actor.hpp"
@@ -277,6 +278,7 @@ public:
     report.MergeFrom(survey);
   }
 
+  /// The network outlives the actor, so it gets only its address.
   stream_handler acceptor() const {
     return [address = actor_->address(),
             ticket = ticket_](raw_stream stream, const std::string& opening) {
@@ -299,10 +301,14 @@ private:
 
 } // namespace
 
-rsync_host_handles make_rsync_host(caf::actor_system& system,
-                                   const fs::path& work_dir, uint16_t port) {
+std::shared_ptr<transfer_host> make_rsync_host(caf::actor_system& system,
+                                               node_network* network,
+                                               const fs::path& work_dir,
+                                               uint16_t port) {
   auto host = std::make_shared<rsync_host>(system, work_dir, port);
-  return {host, host->acceptor()};
+  if (network != nullptr)
+    network->serve_streams(host->acceptor());
+  return host;
 }
 
 } // namespace agora

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/agent/transfer/transfer_host.hpp"
-#include "runtime/messaging/raw_stream.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -11,16 +10,13 @@
 
 namespace agora {
 
-struct rsync_host_handles {
-  std::shared_ptr<transfer_host> host;
-  /// Takes the connections of other agents. It does not keep the host alive.
-  stream_handler accept;
-};
+class node_network;
 
 /// The transfer_host of a real machine, which owns the actor that runs its
 /// jobs. Other agents reach it at `port`.
-rsync_host_handles make_rsync_host(caf::actor_system& system,
-                                   const std::filesystem::path& work_dir,
-                                   uint16_t port);
+/// @param network Null in a test without other agents.
+std::shared_ptr<transfer_host>
+make_rsync_host(caf::actor_system& system, node_network* network,
+                const std::filesystem::path& work_dir, uint16_t port);
 
 } // namespace agora

@@ -46,7 +46,7 @@ protected:
 
   scratch_directory work;
   std::shared_ptr<transfer_host> host
-    = make_rsync_host(system(), work.path(), 1).host;
+    = make_rsync_host(system(), nullptr, work.path(), 1);
   int wakes = 0;
 };
 
