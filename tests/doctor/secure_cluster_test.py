@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the doctor shows to whom on a secure cluster."""
 
+import fcntl
 import json
+import os
 import subprocess
 
-from cluster import eventually, request
+from cluster import BIN, INHERITED, eventually, request
 from secure import bearer
 from two_tenants import TwoTenantsTest
 
@@ -67,6 +69,36 @@ class SecureDoctorTest(TwoTenantsTest):
             self.assertFails(
                 "refuses", "runtime", f"https://{node}", token=token
             )
+
+    def test_a_tenant_sees_the_stuck_actor_of_a_framework_without_http(self):
+        def stuck(*address, token=None):
+            shown = self.tool("runtime", *address, "-o", "json", token=token)
+            return {(node["node"], actor["name"])
+                    for node in json.loads(shown.stdout)["nodes"]
+                    for actor in node.get("actors", ()) if "stuck_ns" in actor}
+
+        # `agora run` is a scheduler actor, which announces its task there.
+        unread, stderr = os.pipe()
+        self.addCleanup(os.close, unread)
+        self.addCleanup(os.close, stderr)
+        os.write(stderr, bytes(fcntl.fcntl(stderr, fcntl.F_GETPIPE_SZ)))
+        alpha, bravo = self.tokens["alpha"], self.tokens["bravo"]
+        with subprocess.Popen(
+            [BIN / "agora", "--tenant=alpha", "run", "--name=x", "--", "true"],
+            stderr=stderr,
+            env={**self.cluster.environment, **INHERITED, "AGORA_TOKEN": alpha,
+                 "AGORA_MASTER": self.cluster.master_list},
+        ) as scheduler:
+            try:
+                eventually(lambda: stuck(token=alpha) == {("run x", "run")})
+                self.assertEqual(stuck("run x"), {("run x", "run")})
+                self.assertRegex(self.agora("runtime", "run x", token=alpha),
+                                 r"(?m)^run x +run .* stuck for \d")
+                self.assertEqual(stuck(token=bravo), set())
+                self.assertFails("no node", "runtime", "run x", token=bravo)
+            finally:
+                scheduler.kill()
+        eventually(lambda: not stuck(token=alpha))
 
     def test_logs_are_not_for_viewers_and_have_no_tokens(self):
         text = self.bundle("viewed", token=self.create_token("--level=viewer"))
