@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster whose agents have room for volumes, and a service framework."""
 import os
+import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -71,6 +73,10 @@ class VolumeTest(ServicesTest):
         self.cluster.kill(node)
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
+        # No agent is left to unmount the networks of its tasks.
+        mount = re.escape(f"{self.cluster.directory / node}/") + r"\S+/net(?= )"
+        for path in re.findall(mount, pathlib.Path("/proc/mounts").read_text()):
+            subprocess.run(["umount", "-l", path], check=True)
         eventually(lambda: not shutil.rmtree(
             self.cluster.directory / node / "volumes"))
         self.agora("gone", agent)

@@ -56,9 +56,9 @@ class RepositoryTest(VolumeTest):
         self.rows(app).write_text(text)
         self.agora("volume", "backup", app)
 
-    def backups(self):
+    def backups(self, app="/db"):
         return json.loads(
-            self.agora("volume", "backups", "/db", "-o", "json"))["backups"]
+            self.agora("volume", "backups", app, "-o", "json"))["backups"]
 
     def job(self, name):
         return json.loads(request(self.services, f"/agora/jobs{name}").data)
@@ -195,7 +195,11 @@ class PostgresTest(RepositoryTest):
         self.agora("volume", "backup", "/shop/db")
         self.assertIn("violates check constraint",
                       self.refused("volume", "verify", "/shop/db"))
+        restore = "volume", "restore", "/shop/db"
+        self.assertIn("has failed its last trial",
+                      self.refused(*restore, "--at=now"))
+        broken = self.backups("/shop/db")[-1]["id"]
         self.assertIn("violates check constraint",
-                      self.refused("volume", "restore", "/shop/db", "--at=now"))
+                      self.refused(*restore, "--backup", broken))
         self.assertEqual(eventually(lambda: self.sql(
             "select count(*) from t", check=False)), "100000\n")
