@@ -90,9 +90,18 @@ void tool_desk::shares_known(session_number session,
   auto& response = context_.out.to_tool(session, request.id());
   std::get<operator_row::share_listing>(row_of(request)->handler)(
     tool_listings{context_}, shares, request, response);
-  if (response.has_frameworks())
-    for (auto& one : *response.mutable_frameworks()->mutable_frameworks())
-      standbys_.list_schedulers(one, request.get_frameworks().with_runtime());
+  if (!response.has_frameworks())
+    return;
+  // The page was filled without the reports, and must still fit into one body.
+  constexpr size_t reports_bytes_limit = size_t{4} << 20;
+  auto with_runtime = request.get_frameworks().with_runtime();
+  size_t reports_bytes = 0;
+  for (auto& listed : *response.mutable_frameworks()->mutable_frameworks()) {
+    auto has_room = reports_bytes < reports_bytes_limit;
+    standbys_.list_schedulers(listed, with_runtime && has_room);
+    for (const auto& scheduler : listed.schedulers())
+      reports_bytes += scheduler.runtime().size();
+  }
 }
 
 } // namespace agora
