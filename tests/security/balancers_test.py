@@ -195,6 +195,10 @@ class SharingTest(Balancers):
         self.await_finding("bravo", "other",
                            "out: host pay.example is in a certificate")
 
+    def test_runtime_reads_a_discovery_process_that_has_no_masters(self):
+        self.assertRegex(self.agora("runtime", self.api),
+                         r"(?m)^discovery +discovery ")
+
     def test_each_tenant_reads_its_own_catalog(self):
         alpha = self.tokens["alpha"]
         for token in None, "wrong":

@@ -93,7 +93,8 @@ private:
 
   void add(const std::string& node, const std::string& origin,
            const result<std::string>& token) {
-    auto may_ask = token && is_plain_origin(origin, is_secure_)
+    auto may_ask = token
+                   && is_plain_origin(origin, is_secure_ && !token->empty())
                    && std::chrono::steady_clock::now() < deadline_;
     auto& report = *found_.add_nodes();
     if (!may_ask)
@@ -200,9 +201,15 @@ private:
     auto endpoints = parse_json(got ? got->body : "");
     if (!endpoints)
       return;
-    for (const auto& balancer : (*endpoints)["balancers"].items())
-      if (const auto& url = balancer["url"].text(); is_wanted(address_in(url)))
-        add("discovery", url, ticket(services));
+    for (const auto& balancer : (*endpoints)["balancers"].items()) {
+      const auto& url = balancer["url"].text();
+      // Without --master, it serves plain HTTP and takes no token here. A
+      // tenant must not send the master to such a port of its own choice.
+      auto is_open
+        = url.starts_with("http://") && scope_of(asked_.who()).empty();
+      if (is_wanted(address_in(url)))
+        add("discovery", url, is_open ? std::string{} : *token);
+    }
   }
 
   /// Read-only, because it goes to an address that the framework chose.
