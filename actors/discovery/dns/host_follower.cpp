@@ -10,6 +10,8 @@
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/workers/run_job.hpp"
 
+#include <caf/typed_event_based_actor.hpp>
+
 #include <algorithm>
 #include <array>
 

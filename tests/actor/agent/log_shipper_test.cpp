@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class LogShipper : public test::deterministic_actors {
+class LogShipperTest : public test::deterministic_actors {
 protected:
   using texts = std::vector<std::string>;
 
@@ -54,7 +54,7 @@ protected:
   texts sent;
 };
 
-TEST_F(LogShipper, RetriesAfterThePauseThatTheReceiverAsksFor) {
+TEST_F(LogShipperTest, RetriesAfterThePauseThatTheReceiverAsksFor) {
   answer = {503, {{"Retry-After", "10"}}};
   launch("first");
   advance(11s);
@@ -66,7 +66,7 @@ TEST_F(LogShipper, RetriesAfterThePauseThatTheReceiverAsksFor) {
   EXPECT_EQ(shipper->report->problem(), "");
 }
 
-TEST_F(LogShipper, BacksOffFromAFailingReceiver) {
+TEST_F(LogShipperTest, BacksOffFromAFailingReceiver) {
   answer = {503};
   launch("first");
   advance(10min);
@@ -75,7 +75,7 @@ TEST_F(LogShipper, BacksOffFromAFailingReceiver) {
   EXPECT_LE(sent.size(), 44u);
 }
 
-TEST_F(LogShipper, RecordsNewTasksWhileTheReceiverHangs) {
+TEST_F(LogShipperTest, RecordsNewTasksWhileTheReceiverHangs) {
   hang_lane("log receiver");
   launch("first");
   advance(1min);
@@ -87,7 +87,7 @@ TEST_F(LogShipper, RecordsNewTasksWhileTheReceiverHangs) {
   EXPECT_EQ(sent, (texts{"first", "second"}));
 }
 
-TEST_F(LogShipper, AStopOnASlowDiskLosesAndRepeatsNothing) {
+TEST_F(LogShipperTest, AStopOnASlowDiskLosesAndRepeatsNothing) {
   launch("first");
   advance(1s);
   hang_lane("shipped files");

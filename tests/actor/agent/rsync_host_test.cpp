@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class RsyncHost : public test::deterministic_actors {
+class RsyncHostTest : public test::deterministic_actors {
 protected:
   void SetUp() override {
     host->start([this] {
@@ -50,7 +50,7 @@ protected:
   int wakes = 0;
 };
 
-TEST_F(RsyncHost, WakesAnAgentWithoutVolumesOnlyForTheFirstCensus) {
+TEST_F(RsyncHostTest, WakesAnAgentWithoutVolumesOnlyForTheFirstCensus) {
   hang_lane("volume surveys");
   advance(1min);
   EXPECT_FALSE(report().has_census());
@@ -60,7 +60,7 @@ TEST_F(RsyncHost, WakesAnAgentWithoutVolumesOnlyForTheFirstCensus) {
   EXPECT_EQ(wakes, 1);
 }
 
-TEST_F(RsyncHost, DeletesStagedDataOnlyOnceTheOrdersLackIt) {
+TEST_F(RsyncHostTest, DeletesStagedDataOnlyOnceTheOrdersLackIt) {
   auto staging = make_directory(staging_prefix + std::string{"move"});
   advance(1min);
   ASSERT_EQ(report().transfers_size(), 1);
@@ -72,7 +72,7 @@ TEST_F(RsyncHost, DeletesStagedDataOnlyOnceTheOrdersLackIt) {
   EXPECT_FALSE(exists(staging));
 }
 
-TEST_F(RsyncHost, SurveysWhileATransferHangs) {
+TEST_F(RsyncHostTest, SurveysWhileATransferHangs) {
   hang_lane("transfers");
   auto job = std::make_shared<transfer_job>();
   job->order = open("move");
