@@ -53,8 +53,14 @@ class ImageDataFixture(VolumeTest):
     def crash(self) -> None:
         """Kills all tasks of agent1, and waits for their successors."""
         before = self.task_ids()
-        for container in self.cluster.get("/containers", "agent1"):
-            os.kill(container["status"]["executor_pid"], signal.SIGKILL)
+
+        def pids() -> list[int]:
+            found = [container["status"].get("executor_pid") for container
+                     in self.cluster.get("/containers", "agent1")]
+            # A container is listed without a process until its removal.
+            return found if all(found) else []
+        for pid in eventually(pids):
+            os.kill(pid, signal.SIGKILL)
         eventually(lambda: len(self.task_ids() - before) == len(before))
 
     def retained_rows(self) -> list[pathlib.Path]:
