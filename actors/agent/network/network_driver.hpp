@@ -10,7 +10,7 @@
 namespace agora::network {
 
 /// The cluster network of a real host, as the agent and its tasks' jobs see it.
-/// It passes all that waits or blocks to its actor. Thread-safe.
+/// Its actor does the waiting, and changes the kernel in jobs. Thread-safe.
 class network_driver final : public network_host {
 public:
   network_driver(agent_network_settings settings,
