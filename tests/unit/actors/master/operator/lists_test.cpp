@@ -118,6 +118,26 @@ TEST_F(lists, of_agents_frameworks_and_roles_come_in_pages) {
   EXPECT_EQ(rest.roles(0).frameworks_size(), 1);
 }
 
+TEST_F(master_test, limits_the_reports_in_a_page_of_frameworks) {
+  constexpr size_t report_bytes = size_t{16} << 10;
+  session::SchedulerToMaster body;
+  body.set_runtime(std::string(report_bytes, 'x'));
+  for (int count = 0; count < 270; ++count) {
+    auto session = bench.open("a framework");
+    bench.call(session, subscribe_call({}));
+    bench.from_scheduler(session, body);
+  }
+  session::ToolRequest request;
+  request.mutable_get_frameworks()->set_with_runtime(true);
+  auto page = bench.ask(request).frameworks();
+  ASSERT_EQ(page.frameworks_size(), 270);
+  size_t reports_bytes = 0;
+  for (const auto& framework : page.frameworks())
+    for (const auto& scheduler : framework.schedulers())
+      reports_bytes += scheduler.runtime().size();
+  EXPECT_EQ(reports_bytes, size_t{4} << 20);
+}
+
 // More than a bundle of resources can have: their sum is for people to look at.
 TEST_F(lists, and_sums_bear_any_number_of_names) {
   for (auto agent : {"a", "b", "c"}) {
