@@ -23,6 +23,10 @@ struct agent_network_settings {
   std::filesystem::path key_file() const {
     return work_dir / "network" / "wireguard.key";
   }
+
+  std::filesystem::path view_file() const {
+    return work_dir / "network" / "view";
+  }
 };
 
 /// It is repeated, so that the agent joins once an obstacle is gone. May block.

@@ -66,13 +66,14 @@ caf::actor spawn_network_actor(caf::actor_system& system,
 void network_state::turn(const std::function<void()>& step) {
   const std::lock_guard guard{books->mutex};
   step();
+  keep_view();
   if (is_active_) {
     keep_surveying();
     keep_kernel();
     keep_checking();
   }
   answer_waiters();
-  if (is_stopping_ && !is_applying_ && clearings_ == 0)
+  if (is_stopping_ && !is_applying_ && !is_storing_ && clearings_ == 0)
     self->quit();
 }
 
@@ -112,6 +113,27 @@ void network_state::after(caf::timespan delay, std::function<void()> step) {
   self->delayed_send(self, delay,
                      actor_continuation{std::bind_front(
                        &network_state::turn, this, std::move(step))});
+}
+
+void network_state::keep_view() {
+  auto write = is_storing_ ? std::nullopt : books->journal.take();
+  if (!write)
+    return;
+  is_storing_ = true;
+  run_job(
+    self, file_,
+    [effects = effects, write = std::move(*write)](const auto&) {
+      return effects->store_view(write);
+    },
+    [this](const status& err) {
+      turn([&] {
+        is_storing_ = false;
+        if (!err)
+          return;
+        logfmt::warn("network view not stored reason={}", text_of(err));
+        books->journal.forget_file();
+      });
+    });
 }
 
 void network_state::announce(const task_wait& wait) {

@@ -34,6 +34,7 @@ struct network_books {
   /// For the rest. Never held during a job.
   std::mutex mutex;
   network_machine machine;
+  view_journal journal;
   task_spaces spaces;
   name_servers servers;
   /// Empty while no agent runs.

@@ -17,8 +17,7 @@ network_driver::network_driver(agent_network_settings settings,
   : settings_(std::move(settings)),
     rules_(std::move(rules)),
     leases_(std::make_shared<address_leases>(forget_flows_of)),
-    store_(settings_.work_dir / "network" / "view"),
-    books_(std::make_shared<network_books>(store_.load())) {
+    books_(std::make_shared<network_books>(load_view(settings_.view_file()))) {
   // nop
 }
 
@@ -65,8 +64,7 @@ void network_driver::receive(const std::string& update) {
   auto whole = books_->machine.receive(std::move(part));
   if (!whole)
     return;
-  if (auto err = store_.add(*whole, books_->machine.inputs().view))
-    logfmt::warn("network view not stored reason={}", text_of(err));
+  books_->journal.add(*whole, books_->machine.inputs().view);
   caf::anon_send(actor_,
                  view_change{{whole->probes().begin(), whole->probes().end()},
                              !whole->draining().empty()});

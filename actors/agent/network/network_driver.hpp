@@ -4,13 +4,12 @@
 
 #include "actors/agent/firewall/rule_keeper.hpp"
 #include "actors/agent/network/network_actor.hpp"
-#include "actors/agent/network/view_store.hpp"
 #include "actors/container/network_host.hpp"
 
 namespace agora::network {
 
 /// The cluster network of a real host, as the agent and its tasks' jobs see it.
-/// Its actor does the waiting, and changes the kernel in jobs. Thread-safe.
+/// It passes all that waits or blocks to its actor. Thread-safe.
 class network_driver final : public network_host {
 public:
   network_driver(agent_network_settings settings,
@@ -62,7 +61,6 @@ private:
   const std::shared_ptr<firewall::rule_keeper> rules_;
   const std::shared_ptr<address_leases> leases_;
   std::atomic<bool> must_ask_for_machines_ = rules_->wants_machines();
-  view_store store_;
   const std::shared_ptr<network_books> books_;
   caf::actor actor_;
 };

@@ -86,6 +86,10 @@ public:
     }
   }
 
+  status store_view(const view_write& write) override {
+    return write_view(settings_.view_file(), write);
+  }
+
   void clear_lease_flows() override {
     leases_->clear_flows();
   }

@@ -6,6 +6,7 @@
 #include "actors/agent/network/machine_survey.hpp"
 #include "actors/agent/network/name_router.hpp"
 #include "actors/agent/network/network_machine.hpp"
+#include "actors/agent/network/view_store.hpp"
 
 #include <stop_token>
 
@@ -67,6 +68,9 @@ public:
 
   /// See address_leases::clear_flows.
   virtual void clear_lease_flows() = 0;
+
+  /// See write_view.
+  virtual status store_view(const view_write& write) = 0;
 };
 
 /// Those of this machine. It changes nothing yet.

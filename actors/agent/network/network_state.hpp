@@ -32,7 +32,8 @@ public:
   void add_waiter(task_wait wait);
   void note_lease_end();
 
-  /// A plan in flight is completed, and the flows of ended leases are cleared.
+  /// A plan in flight is completed, the view is stored, and the flows of ended
+  /// leases are cleared.
   void stop();
 
 private:
@@ -65,6 +66,9 @@ private:
         });
       });
   }
+
+  /// One write at a time: a failed one must be known before the next append.
+  void keep_view();
 
   // -- tasks ------------------------------------------------------------------
 
@@ -129,6 +133,7 @@ private:
 
   bool is_active_ = false;
   bool is_stopping_ = false;
+  bool is_storing_ = false;
 
   std::vector<waiter> waiters_;
   caf::actor_clock::time_point linger_end_;
@@ -162,6 +167,7 @@ private:
   static constexpr size_t probes_limit = 4;
 
   job_lane rules_{"network rules"};
+  job_lane file_{"network view"};
   job_lane flows_{"network flows"};
   job_lane probes_{"network probes", {.waiting = probes_limit}};
   job_lane lookups_{"name lookups"};

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <sstream>
 #include <unistd.h>
+#include <utility>
 
 namespace agora::network {
 
@@ -23,10 +24,32 @@ std::string delimited(const Update& update) {
 
 } // namespace
 
-network_view view_store::load() const {
+void view_journal::add(const Update& update, const network_view& view) {
+  constexpr size_t least_room_bytes = 1 << 20;
+  if (auto bytes = delimited(update); bytes.size() < room_bytes_) {
+    pending_.bytes += bytes;
+    room_bytes_ -= bytes.size();
+    return;
+  }
+  pending_ = {.replaces = true, .bytes = delimited(view.snapshot())};
+  room_bytes_ = pending_.bytes.size() + least_room_bytes;
+}
+
+std::optional<view_write> view_journal::take() {
+  if (pending_.bytes.empty())
+    return std::nullopt;
+  return std::exchange(pending_, {});
+}
+
+void view_journal::forget_file() {
+  if (!pending_.replaces)
+    *this = {};
+}
+
+network_view load_view(const std::filesystem::path& file) {
   network_view view;
-  std::ifstream file{file_};
-  google::protobuf::io::IstreamInputStream input{&file};
+  std::ifstream stream{file};
+  google::protobuf::io::IstreamInputStream input{&stream};
   for (Update update; google::protobuf::util::ParseDelimitedFromZeroCopyStream(
          &update, &input, nullptr);
        update.Clear())
@@ -34,20 +57,17 @@ network_view view_store::load() const {
   return view;
 }
 
-status view_store::add(const Update& update, const network_view& view) {
-  constexpr size_t least_room_bytes = 1 << 20;
-  auto bytes = delimited(update);
-  if (bytes.size() < room_bytes_
-      && (std::ofstream{file_, std::ios::app} << bytes << std::flush)) {
-    room_bytes_ -= bytes.size();
-    return {};
+status write_view(const std::filesystem::path& file, const view_write& write) {
+  status err;
+  if (write.replaces) {
+    make_directories(file.parent_path(), 0700);
+    err = replace_file(file, write.bytes);
+  } else if (!(std::ofstream{file, std::ios::app} << write.bytes
+                                                  << std::flush)) {
+    err = fail(errc::io_failed, "cannot append to " + file.string());
   }
-  bytes = delimited(view.snapshot());
-  make_directories(file_.parent_path(), 0700);
-  auto err = replace_file(file_, bytes);
-  room_bytes_ = err ? 0 : bytes.size() + least_room_bytes;
   if (err)
-    ::unlink(file_.c_str());
+    ::unlink(file.c_str());
   return err;
 }
 

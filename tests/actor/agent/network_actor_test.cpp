@@ -39,6 +39,13 @@ struct fake_network_effects : network_effects {
     ++walks;
   }
 
+  status store_view(const view_write& write) override {
+    replacements.push_back(write.replaces);
+    return std::exchange(disk_failure, {});
+  }
+
+  std::vector<bool> replacements;
+  status disk_failure;
   std::vector<std::string> scripts;
   status failure;
   bool is_flushed = false;
@@ -71,7 +78,12 @@ public:
     settle();
     Update update;
     *update.add_served() = task.identity();
-    books->machine.receive(update);
+    receive(update);
+  }
+
+  void receive(const Update& update) {
+    auto whole = books->machine.receive(update);
+    books->journal.add(whole.value(), books->machine.inputs().view);
     tell(driver, view_change{});
     settle();
   }
@@ -100,6 +112,31 @@ TEST_F(NetworkActorTest, HangingFlowsDelayNoTask) {
   advance(1s);
   admit();
   EXPECT_THAT(answers, ElementsAre(errc::none));
+}
+
+TEST_F(NetworkActorTest, HangingDiskDelaysNoTaskAndGetsTheViewBeforeTheEnd) {
+  hang_lane("network view");
+  admit();
+  EXPECT_THAT(answers, ElementsAre(errc::none));
+  receive({});
+  receive({});
+  caf::anon_send_exit(driver, caf::exit_reason::user_shutdown);
+  settle();
+  release_lane("network view");
+  settle();
+  EXPECT_THAT(kernel->replacements, ElementsAre(true, false));
+  EXPECT_EQ(system().registry().running(), 0U);
+}
+
+TEST_F(NetworkActorTest, AppendsNothingToAViewThatWasNotStored) {
+  hang_lane("network view");
+  kernel->disk_failure = fail(errc::io_failed, "the disk is full");
+  receive({});
+  receive({});
+  release_lane("network view");
+  settle();
+  receive({});
+  EXPECT_THAT(kernel->replacements, ElementsAre(true, true));
 }
 
 TEST_F(NetworkActorTest, RetriesAFailedPlanAfterAPause) {

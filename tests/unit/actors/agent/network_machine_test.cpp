@@ -231,7 +231,7 @@ TEST_F(NetworkMachineTest, NamesDependOnTheClient) {
 TEST_F(NetworkMachineTest, StoreStaysSmallAndSurvivesTornEnd) {
   const scratch_directory scratch;
   const std::filesystem::path file = scratch.path() + "/view";
-  view_store store{file};
+  view_journal journal;
   const auto& view = machine.inputs().view;
   for (uint32_t i = 1; i <= 100; ++i) {
     Update update;
@@ -239,17 +239,18 @@ TEST_F(NetworkMachineTest, StoreStaysSmallAndSurvivesTornEnd) {
       .mutable_record()
       ->mutable_policy()
       ->add_allow(std::string(30'000, 'x'));
-    ASSERT_FALSE(store.add(*machine.receive(update), view));
+    journal.add(*machine.receive(update), view);
+    ASSERT_FALSE(write_view(file, journal.take().value()));
   }
-  EXPECT_EQ(store.load().snapshot().SerializeAsString(),
+  EXPECT_EQ(load_view(file).snapshot().SerializeAsString(),
             view.snapshot().SerializeAsString());
   EXPECT_LT(file_size(file), 1'200'000U);
   resize_file(file, file_size(file) - 1);
-  EXPECT_EQ(store.load().find(web)->number(), 99U);
+  EXPECT_EQ(load_view(file).find(web)->number(), 99U);
 }
 
 TEST_F(NetworkMachineTest, OpensTheFilesOfTheFirstRelease) {
-  auto view = view_store{AGORA_NETWORK_FIXTURES "view-1.records"}.load();
+  auto view = load_view(AGORA_NETWORK_FIXTURES "view-1.records");
   ASSERT_TRUE(task.ParseFromString(
     read_small_file(AGORA_NETWORK_FIXTURES "member-1.record")));
   EXPECT_EQ(identity_of(task.identity()), web);
