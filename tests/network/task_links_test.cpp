@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The agent's netlink code, judged by ip, conntrack and CNI's real plugins.
-#include "actors/agent/network/builtin_ptp.hpp"
-#include "actors/agent/network/tracked_flows.hpp"
+#include "actors/agent/network/kernel/builtin_ptp.hpp"
+#include "actors/agent/network/kernel/tracked_flows.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "tests/network/kernel_fixture.hpp"

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/network/kernel/task_flows.hpp"
 #include "actors/agent/network/network_effects.hpp"
-#include "actors/agent/network/task_flows.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/fwd.hpp>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_driver.hpp"
 
-#include "actors/agent/network/neighbour_table.hpp"
+#include "actors/agent/network/kernel/neighbour_table.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/workers/await_callback.hpp"
 

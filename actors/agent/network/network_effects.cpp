@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/network_effects.hpp"
 
-#include "actors/agent/network/kernel_network.hpp"
-#include "actors/agent/network/peer_pings.hpp"
-#include "actors/agent/network/tunnel_links.hpp"
+#include "actors/agent/network/kernel/kernel_network.hpp"
+#include "actors/agent/network/kernel/peer_pings.hpp"
+#include "actors/agent/network/kernel/tunnel_links.hpp"
 #include "runtime/base/stoppable_sleep.hpp"
 #include "runtime/network/machine_network.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/agent/network/address_leases.hpp"
-#include "actors/agent/network/machine_survey.hpp"
+#include "actors/agent/network/kernel/machine_survey.hpp"
 #include "actors/agent/network/name_router.hpp"
 #include "actors/agent/network/network_machine.hpp"
 #include "actors/agent/network/view_store.hpp"

@@ -3,8 +3,8 @@
 //
 // The network actor's slow work, which must not delay a plan: surveys of the
 // machine, stale flows, drains and probes.
+#include "actors/agent/network/kernel/task_sockets.hpp"
 #include "actors/agent/network/network_state.hpp"
-#include "actors/agent/network/task_sockets.hpp"
 
 #include <utility>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/task_attachment.hpp"
 
-#include "actors/agent/network/builtin_ptp.hpp"
+#include "actors/agent/network/kernel/builtin_ptp.hpp"
 #include "runtime/base/replace_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/group_namespaces.hpp"

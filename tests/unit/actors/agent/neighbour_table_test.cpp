@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/neighbour_table.hpp"
+#include "actors/agent/network/kernel/neighbour_table.hpp"
 
 #include <gmock/gmock.h>
 

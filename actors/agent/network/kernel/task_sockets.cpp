@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/task_sockets.hpp"
+#include "actors/agent/network/kernel/task_sockets.hpp"
 
-#include "actors/agent/network/netlink_socket.hpp"
-#include "actors/agent/network/socket_address.hpp"
+#include "actors/agent/network/kernel/netlink_socket.hpp"
+#include "actors/agent/network/kernel/socket_address.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/process/host_sockets.hpp"
 #include "runtime/process/network_namespace.hpp"

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/neighbour_table.hpp"
+#include "actors/agent/network/kernel/neighbour_table.hpp"
 
-#include "actors/agent/network/socket_address.hpp"
+#include "actors/agent/network/kernel/socket_address.hpp"
 #include "runtime/process/cgroup_files.hpp"
 
 #include <algorithm>

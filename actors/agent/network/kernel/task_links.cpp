@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/task_links.hpp"
+#include "actors/agent/network/kernel/task_links.hpp"
 
-#include "actors/agent/network/netlink_socket.hpp"
+#include "actors/agent/network/kernel/netlink_socket.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/process/cgroup_files.hpp"
 #include "runtime/process/network_namespace.hpp"

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/tunnel_links.hpp"
+#include "actors/agent/network/kernel/tunnel_links.hpp"
 
-#include "actors/agent/network/socket_address.hpp"
+#include "actors/agent/network/kernel/socket_address.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/network/machine_network.hpp"
 #include "runtime/network/network_programs.hpp"

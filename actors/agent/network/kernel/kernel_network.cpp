@@ -1,11 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/kernel_network.hpp"
+#include "actors/agent/network/kernel/kernel_network.hpp"
 
+#include "actors/agent/network/kernel/socket_address.hpp"
+#include "actors/agent/network/kernel/tracked_flows.hpp"
+#include "actors/agent/network/kernel/tunnel_links.hpp"
 #include "actors/agent/network/rule_chains.hpp"
-#include "actors/agent/network/socket_address.hpp"
-#include "actors/agent/network/tracked_flows.hpp"
-#include "actors/agent/network/tunnel_links.hpp"
 #include "runtime/base/directories.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/network/network_programs.hpp"

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/machine_survey.hpp"
+#include "actors/agent/network/kernel/machine_survey.hpp"
 
-#include "actors/agent/network/socket_address.hpp"
+#include "actors/agent/network/kernel/socket_address.hpp"
 #include "runtime/network/machine_network.hpp"
 #include "runtime/network/network_programs.hpp"
 #include "runtime/process/cgroup_files.hpp"

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/netlink_socket.hpp"
+#include "actors/agent/network/kernel/netlink_socket.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/tracked_flows.hpp"
+#include "actors/agent/network/kernel/tracked_flows.hpp"
 
-#include "actors/agent/network/netlink_socket.hpp"
+#include "actors/agent/network/kernel/netlink_socket.hpp"
 #include "runtime/base/logfmt.hpp"
 
 #include <arpa/inet.h>

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/builtin_ptp.hpp"
+#include "actors/agent/network/kernel/builtin_ptp.hpp"
 
-#include "actors/agent/network/task_links.hpp"
+#include "actors/agent/network/kernel/task_links.hpp"
 
 namespace agora::network {
 

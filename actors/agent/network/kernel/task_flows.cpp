@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/task_flows.hpp"
+#include "actors/agent/network/kernel/task_flows.hpp"
 
 #include "actors/agent/firewall/rule_settings.hpp"
-#include "actors/agent/network/task_sockets.hpp"
+#include "actors/agent/network/kernel/task_sockets.hpp"
 #include "runtime/contract/codes.hpp"
 
 namespace agora::network {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/agent/network/kernel/tracked_flows.hpp"
 #include "actors/agent/network/rule_planner.hpp"
-#include "actors/agent/network/tracked_flows.hpp"
 
 #include <filesystem>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/agent/firewall/rule_keeper.hpp"
+#include "actors/agent/network/kernel/route_watch.hpp"
 #include "actors/agent/network/network_machine.hpp"
-#include "actors/agent/network/route_watch.hpp"
 #include "runtime/process/unique_fd.hpp"
 
 #include <filesystem>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/network/netlink_socket.hpp"
+#include "actors/agent/network/kernel/netlink_socket.hpp"
 
 #include <linux/rtnetlink.h>
 

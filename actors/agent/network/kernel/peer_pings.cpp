@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/agent/network/peer_pings.hpp"
+#include "actors/agent/network/kernel/peer_pings.hpp"
 
+#include "actors/agent/network/kernel/socket_address.hpp"
 #include "actors/agent/network/rule_chains.hpp"
-#include "actors/agent/network/socket_address.hpp"
 
 #include <netinet/ip.h>
 #include <netinet/ip_icmp.h>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/agent/network/tracked_flows.hpp"
+#include "actors/agent/network/kernel/tracked_flows.hpp"
 
 #include <filesystem>
 #include <string>
