@@ -6,6 +6,7 @@
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
 
 #include <csignal>
 #include <future>
@@ -57,34 +58,40 @@ void relay_question(caf::event_based_actor* self,
       });
 }
 
+struct master_link_state {
+  static inline const char* name = "master link";
+};
+
 } // namespace
 
 master_link::master_link(caf::actor_system& system,
                          std::vector<node_address> masters,
                          const credentials_ptr& credentials) {
-  relay_ = system.spawn([masters = std::move(masters), credentials](
-                          caf::event_based_actor* self) -> caf::behavior {
-    auto link = spawn_tcp_link(self->system(), self->address(),
-                               {.credentials = credentials});
-    auto leader = spawn_tool_session(
-      self->system(), caf::actor_cast<caf::strong_actor_ptr>(self), masters,
-      link, link_limits);
-    return {[self, leader](const master_question& asked) {
-              relay_question(self, leader, asked, true);
-            },
-            [self, leader](session::ToolRequest& request) {
-              auto promise = self->make_response_promise();
-              auto deliver
-                = [promise](result<session::ToolResponse> answer) mutable {
-                    if (answer)
-                      promise.deliver(std::move(*answer));
-                    else
-                      promise.deliver(std::move(answer.error()));
-                  };
-              relay_question(self, leader, {std::move(request), deliver}, true);
-              return promise;
-            }};
-  });
+  relay_ = system.spawn(
+    [masters = std::move(masters), credentials](
+      caf::stateful_actor<master_link_state>* self) -> caf::behavior {
+      auto link = spawn_tcp_link(self->system(), self->address(),
+                                 {.credentials = credentials});
+      auto leader = spawn_tool_session(
+        self->system(), caf::actor_cast<caf::strong_actor_ptr>(self), masters,
+        link, link_limits);
+      return {
+        [self, leader](const master_question& asked) {
+          relay_question(self, leader, asked, true);
+        },
+        [self, leader](session::ToolRequest& request) {
+          auto promise = self->make_response_promise();
+          auto deliver
+            = [promise](result<session::ToolResponse> answer) mutable {
+                if (answer)
+                  promise.deliver(std::move(*answer));
+                else
+                  promise.deliver(std::move(answer.error()));
+              };
+          relay_question(self, leader, {std::move(request), deliver}, true);
+          return promise;
+        }};
+    });
 }
 
 master_link::~master_link() {

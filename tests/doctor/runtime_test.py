@@ -80,6 +80,7 @@ class RuntimeTest(unittest.TestCase):
             node["node"] for node in self.nodes("127.0.0.1")
             if any(actor["messages_per_second"] for actor in node["actors"])}
             == {"master", "agent", "services", "discovery"})
+        self.assertNotIn("unnamed", cluster.agora("runtime", "127.0.0.1"))
         self.assertIn('\nagora_actor_messages_total{actor="agent"} ', request(
             cluster.http["agent1"], "/metrics").data.decode())
         agent = cluster.get("/slaves")["slaves"][0]["id"]
