@@ -125,6 +125,18 @@ class DemandsTest(unittest.TestCase):
             run_scenario(cluster, "demands")
 
 
+class RuntimeTest(unittest.TestCase):
+    def test_runtime(self):
+        with Cluster() as cluster, subprocess.Popen(
+            [BIN / "agora", "run", "--name", "sleeper", "--", "sleep", "600"],
+            env={**os.environ, "AGORA_MASTER": cluster.master_list},
+        ) as framework:
+            try:
+                run_scenario(cluster, "runtime")
+            finally:
+                framework.terminate()
+
+
 class NotificationsTest(unittest.TestCase):
     def test_notifications(self):
         with Cluster(agents=0) as cluster:
