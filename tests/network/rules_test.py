@@ -266,7 +266,7 @@ class RulesTest(ProjectTest):
         self.assertIn("`agora up --docker-rules`", self.up(status=1))
         self.assertIn("nothing to change", self.up("--docker-rules=false"))
         wait("the write is known", lambda: "writes to /store" in self.type(
-            "agora explain /older/db || :"))
+            "agora explain app /older/db || :"))
         self.assertIn("discardVolumes", self.up("--docker-rules", 1))
 
         page = (ROOT / "docs/running/compose.md").read_text()
