@@ -216,10 +216,10 @@ class Restore(DeletionTest):
         self.await_logs([], ["start"])
         self.cluster.kill("agent1")
         # The name begins with the time of the deletion. The oldest releases
-        # wrote no label beside it.
+        # wrote no label beside it, and the kill can come before the label.
         [log] = self.cluster.directory.glob("agent1/volumes/*/*/log")
         kept = log.parent
-        kept.with_name(f"label.{kept.name}").unlink()
+        kept.with_name(f"label.{kept.name}").unlink(missing_ok=True)
         since, name = kept.name.split(".", 1)
         kept.rename(kept.with_name(f"{int(since) - 365 * 86400}.{name}"))
         self.cluster.start("agent1")
