@@ -32,11 +32,14 @@ def main(root):
     (root / "client/rootfs/seed").rename(root / "seed")
     # On the guest's secure cluster, a role gets only what it has pulled itself.
     with Cluster(secure=True) as cluster:
+        cluster.agora("policy", "set", "services", "--users", "root",
+                      "--user-namespace=false")
         address = cluster.reserve()
         with registry(cluster.directory, address):
             name = images.copy(image, f"docker://{address}/postgres:1")
             cluster.agora("run", "--role", "services", "--network", "host",
-                          "--image", name, "--mem", "400", "--", "true")
+                          "--user", "root", "--image", name, "--mem", "400",
+                          "--", "true")
         (root / "image").write_text(name)
         run("cp", "-a", cluster.directory / "agent1/images", root)
 
