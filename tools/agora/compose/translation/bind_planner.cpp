@@ -132,6 +132,47 @@ struct bind_planner {
   }
 };
 
+/// In Docker, two paths that a link joins show the same files. As two volumes,
+/// or a volume and a copy, one would never see the writes to the other.
+void report_linked_binds(project_draft& project) {
+  std::multimap<std::string, std::string> by_place;
+  for (const auto& [source, use] : project.index.binds)
+    if (std::error_code unread;
+        is_near(project.source, source) || !is_system_path(source))
+      if (auto place = fs::weakly_canonical(source, unread); !unread)
+        by_place.emplace(place, source);
+  auto is_writable = [&](const std::string& source) {
+    return project.index.binds.at(source).is_writable;
+  };
+  auto volume_of = [&](const std::string& source) {
+    return project.binds.contains(source) ? project.binds.at(source).volume
+                                          : "";
+  };
+  auto is_new = [&](const std::string& source) {
+    return project.binds.contains(source)
+           && !project.options.volumes.contains(volume_of(source));
+  };
+  for (const auto& [place, source] : by_place)
+    for (fs::path above = place; above.has_relative_path();
+         above = above.parent_path())
+      for (auto [at, end] = by_place.equal_range(above); at != end; ++at) {
+        const auto& other = at->second;
+        auto plain = other + place.substr(at->first.size());
+        if (plain == source || (at->first == place && source < other)
+            || volume_of(source) == volume_of(other)
+            || !(is_writable(source) || is_writable(other)))
+          continue;
+        // Volumes that exist may both have data by now.
+        project.report({"services",
+                        *project.index.binds.at(source).services.begin(),
+                        "volumes"},
+                       source + " is " + plain
+                         + " through a link, but would not share its writes",
+                       "use one of these paths in both mounts",
+                       is_new(source) || is_new(other), severity::data);
+      }
+}
+
 } // namespace
 
 std::string volume_of_bind(const project_draft& project,
@@ -191,6 +232,7 @@ void plan_binds(project_draft& project) {
   for (const auto& [source, use] : project.index.binds)
     if (is_near(project.source, source) || !is_system_path(source))
       planner.plan(source, use);
+  report_linked_binds(project);
 }
 
 } // namespace agora::compose::translator
