@@ -9,4 +9,5 @@ agora_library(runtime/process
           tree_usage.cpp device_filter.cpp shim/idle_shims.cpp
           listening_ports.cpp files/file_tree.cpp files/staged_tree.cpp
           files/tree_stream.cpp files/upload_mark.cpp socket_owner.cpp
+          files/upload_undo.cpp
   DEPENDS agora::runtime_base Threads::Threads)

@@ -128,6 +128,77 @@ class RulesTest(ProjectTest):
         self.type("agora app restart /conf/app --wait")
         self.assertEqual(self.inside("cat /app.conf"), "written")
 
+    def test_a_rollback_returns_the_files_of_unwritten_binds(self):
+        def read():
+            return self.inside("cd /conf; echo * $(cat a /one.conf /big/a)")
+
+        def task():
+            return self.inside("echo $AGORA_TASK_ID", status=None)
+
+        self.enter("back", app={
+            "volumes": ["./conf:/conf", "./one.conf:/one.conf", "./big:/big"]},
+            db={"volumes": ["./d:/d"]}, report={
+                "volumes": ["./job:/job"], "command": "cat /job/a",
+                "x-agora": {"schedule": "@yearly"}})
+        edit = "echo {} | tee conf/a one.conf big/a d/a job/a".format
+        self.type(f"""mkdir conf big d job; {edit("one")}; echo >conf/old
+                      head -c 300000 /dev/zero >big/z""")
+        self.up()
+        self.type(f"{edit('two')}; mv conf/old conf/new")
+        self.up()
+        self.assertEqual(read(), "a new two two two")
+        self.inside("echo row >/d/rows", "db")
+        said = self.type("agora project rollback back --wait")
+        self.assertEqual(read(), "a old one one two")
+        self.assertEqual(self.inside("cat /d/*", "db"), "two\nrow")
+        self.assertRegex(said, "(?s)/big of /back/app.*/d of /back/db")
+        self.assertNotIn("conf", said)
+        self.type("agora job run /back/report --wait")
+        self.assertRegex(self.type("agora logs /back/report"), r"\bone\n")
+
+        killed = task()
+        self.type(f"agora kill {killed}")
+        wait("it runs again",
+             lambda: task().startswith("back_app") and task() != killed)
+        self.assertEqual(read(), "a old one one two")
+        self.type("agora project rollback back 2 --wait")
+        self.assertEqual(read(), "a new two two two")
+        # The volume is still writable, and still follows local edits.
+        self.type("echo three >conf/a")
+        self.up()
+        self.assertEqual(self.inside("echo row >>/conf/a; cat /conf/a"),
+                         "three\nrow")
+
+    def test_a_failed_release_does_not_leave_its_files(self):
+        def enter(migration):
+            self.enter("undone", migrate={
+                "command": migration, "restart": "no"}, app={
+                "volumes": ["./conf:/conf"], "depends_on": {"migrate": {
+                    "condition": "service_completed_successfully"}}})
+
+        enter("true")
+        self.type("mkdir conf; echo one >conf/a")
+        self.up()
+        enter("false")
+        self.type("echo bad >conf/a")
+        self.up("--rollback-on-failure", 1)
+        self.assertEqual(self.inside("cat /conf/a"), "one")
+        self.up(status=1)
+        self.type(f"agora kill {self.inside('echo $AGORA_TASK_ID')}")
+        self.await_inside("cat /conf/a", "one")
+        self.type("agora project rollback undone --wait; echo one >conf/a")
+        self.assertEqual(self.inside("cat /conf/a; test -w /conf/a"), "one")
+        task = self.inside("echo $AGORA_TASK_ID")
+        enter("true")
+        self.up()
+        self.assertEqual(self.inside("echo $AGORA_TASK_ID"), task)
+
+    def test_two_paths_to_one_directory_are_refused(self):
+        self.enter("linked", app={"volumes": ["./data:/data"]},
+                   reader={"volumes": ["./link/part:/part:ro"]})
+        self.type("mkdir -p data/part; ln -s data link")
+        self.assertIn("/data/part through a link", self.up(status=1))
+
     def test_volumes_move_and_stay_unwritten(self):
         self.enter("move", app={"image": f"{REGISTRY}/store",
                                 "volumes": ["./conf:/conf"]})

@@ -8,6 +8,7 @@
 #include "actors/frameworks/definition/shared_volumes.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/sent_files.hpp"
 
 #include <algorithm>
 
@@ -116,6 +117,23 @@ v1::DockerRules container_rules(const App& app) {
       rules.add_watched_paths(shared_link_of(app, mount.shared()).path);
   }
   return rules;
+}
+
+void name_withdrawn_uploads(const App& app, task_variables& env) {
+  const auto& labels = app.labels();
+  json_array orders;
+  for (const auto& mount : app.container().host_volumes())
+    if (auto sent = labels.find(sent_files::sent_label + mount.shared()),
+        withdrawn = labels.find(sent_files::withdrawn_label + mount.shared());
+        mount.has_copy() && sent != labels.end() && withdrawn != labels.end())
+      orders.emplace_back(
+        json_object{{"volume", shared_link_of(app, mount.shared()).path},
+                    {"copy", mount.copy()},
+                    {"subPath", mount.sub_path()},
+                    {"sent", sent->second},
+                    {"withdrawn", withdrawn->second}});
+  if (!orders.empty())
+    env[sent_files::variable] = to_json(std::move(orders));
 }
 
 void keep_named_variables(const App& app, task_variables& env,

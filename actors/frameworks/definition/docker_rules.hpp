@@ -28,6 +28,9 @@ bool has_restart_policy(const App& app);
 /// Without what only an app's instance has.
 v1::DockerRules container_rules(const App& app);
 
+/// Tells the agent of the uploads that a rollback has withdrawn, if any.
+void name_withdrawn_uploads(const App& app, task_variables& env);
+
 /// Servers listen on $HOST and $PORT if those are set, which in Docker they are
 /// not. So this removes such variables of Agora's from `env`, unless the
 /// definition names them, and lets the image override the rest.

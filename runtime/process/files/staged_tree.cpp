@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <fcntl.h>
 
@@ -51,11 +52,15 @@ bool remove_entry(int parent, const std::string& name) {
          || ::unlinkat(parent, name.c_str(), AT_REMOVEDIR) == 0;
 }
 
-void empty_directory(int directory) {
+/// No path is deeper. An agent must not overflow its stack on a tree that a
+/// task has built.
+constexpr int staged_depth_limit = PATH_MAX / 2;
+
+void empty_directory(int directory, int depth = 0) {
   for_each_name(directory, {}, [&](const std::string& name) {
     if (const unique_fd inner{open_plainly(directory, name, O_DIRECTORY)};
-        inner)
-      empty_directory(inner.get());
+        inner && depth < staged_depth_limit)
+      empty_directory(inner.get(), depth + 1);
     remove_entry(directory, name);
     return failure{};
   });
@@ -246,7 +251,9 @@ failure staged_tree::check_kinds() const {
 }
 
 failure staged_tree::merge(int from, const std::string& name, int to,
-                           const std::string& target) const {
+                           const std::string& target, int depth) const {
+  if (depth > staged_depth_limit)
+    return "a path is too long";
   struct stat present {};
   ::fstatat(to, target.c_str(), &present, AT_SYMLINK_NOFOLLOW);
   if (S_ISDIR(present.st_mode)) {
@@ -255,7 +262,7 @@ failure staged_tree::merge(int from, const std::string& name, int to,
     if (!source || !inner)
       return cannot("enter", target);
     return for_each_name(source.get(), target, [&](const std::string& child) {
-      return merge(source.get(), child, inner.get(), child);
+      return merge(source.get(), child, inner.get(), child, depth + 1);
     });
   }
   auto is_file = S_ISREG(present.st_mode);

@@ -49,7 +49,7 @@ private:
   failure add(const tree_stream& from, const tree_entry& entry);
   failure check_kinds() const;
   failure merge(int from, const std::string& name, int to,
-                const std::string& target) const;
+                const std::string& target, int depth = 0) const;
   bool take_attributes(int file, const tree_entry& entry) const;
 
   rules rules_;

@@ -301,6 +301,8 @@ Release:
     createdAt: time
     endedAt: time
     restores: count
+    unreturnedBinds: [text]
+    volumes: [text]
     rolledBackBy: count
     failure: text
     waitsFor: text

@@ -129,6 +129,7 @@ v1::TaskInfo task_info(const App& app, task_variables env) {
   if (app.has_docker_rules())
     keep_named_variables(app, env,
                          *task.mutable_container()->mutable_docker_rules());
+  name_withdrawn_uploads(app, env);
   *task.mutable_command() = task_command(app, std::move(env));
   add_scalar(*task.mutable_resources(), "cpus", app.cpus());
   add_scalar(*task.mutable_resources(), "mem", app.mem());

@@ -3,6 +3,8 @@
 #include "actors/frameworks/service/api/release_views.hpp"
 
 #include "actors/frameworks/service/model/pinned_images.hpp"
+#include "actors/frameworks/service/projects/bind_history.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
 
@@ -122,6 +124,22 @@ std::map<std::string, std::string> images_of(const ReleaseRecord& release) {
   return images;
 }
 
+/// Those that `up` has made for the project, by its label. The others that its
+/// services mount are external.
+std::set<std::string> own_volumes_of(const ReleaseRecord& release) {
+  constexpr const char* label = "compose.volumes";
+  std::string words;
+  for (const auto& entry : release.apps())
+    if (const auto& labels = entry.second.app().labels();
+        labels.contains(label))
+      words += " " + labels.at(label);
+  for (const auto& entry : release.jobs())
+    if (auto fields = parse_json(entry.second.fields()))
+      words += " " + (*fields)["labels"][label].text();
+  auto ids = split_words(words);
+  return {ids.begin(), ids.end()};
+}
+
 } // namespace
 
 const ReleaseRecord* standing_failure(const service_parts& view,
@@ -149,6 +167,10 @@ json_value release_summary(const service_parts& view,
     out.set("endedAt", format_time(release.ended_at()));
   if (release.has_restores())
     out.set("restores", release.restores());
+  if (const auto& list = view.releases.table().of(release.group());
+      release.has_restores() && &release == latest_release(list))
+    out.set("unreturnedBinds",
+            to_json_array(unreturned_binds(release, list, view.context.table)));
   if (release.has_rolled_back_by())
     out.set("rolledBackBy", release.rolled_back_by());
   if (release.has_failure())
@@ -170,6 +192,7 @@ json_value release_details(const service_parts& view,
   add_running_jobs(runs, list);
   return release_summary(view, release)
     .set("images", json_object{images.begin(), images.end()})
+    .set("volumes", to_json_array(own_volumes_of(release)))
     .set("runs", std::move(runs));
 }
 

@@ -240,7 +240,8 @@ void placement_round::launch(contender& who, const kit::placement& placed) {
   record.set_staged_at(context_.now);
   if (who.spec.app().has_docker_rules())
     record.set_container(choose_container(who.service, record));
-  if ((who.service.copies.are_mounted || who.service.copies.replace_lost)
+  if ((who.service.copies.are_mounted || who.service.copies.replace_lost
+       || who.service.copies.is_behind_upload)
       && &who.spec == who.service.copies.relaxed.get())
     record.set_uses_copies(true);
   if (who.trial > 0)

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/contract/sent_files.hpp"
 
 #include <algorithm>
 
@@ -43,6 +44,17 @@ bool has_lost_configuration(const service_entry& service, const Spec& spec) {
          && service.failure.config() == spec.config()
          && cause_of(service.failure).kind() == v1::TaskCause::DATA_LOST
          && !service.record.unwritten_volumes().empty();
+}
+
+/// Whether `target` was released with other files in a volume of `spec`.
+bool has_later_upload(const Spec& spec, const Spec* target) {
+  return target != nullptr
+         && std::ranges::any_of(target->app().labels(), [&](const auto& label) {
+              auto own = spec.app().labels().find(label.first);
+              return label.first.starts_with(sent_files::sent_label)
+                     && own != spec.app().labels().end()
+                     && own->second != label.second;
+            });
 }
 
 void mount_copies(App& app) {
@@ -173,7 +185,11 @@ std::optional<timestamp> copy_handler::review(service_entry& service) {
   if (may_leave)
     app.clear_unreachable_strategy();
   watch.replace_lost = !may_leave && has_lost_configuration(service, *spec);
-  if (watch.are_mounted || watch.replace_lost)
+  auto is_behind = may_leave && has_later_upload(*spec, service.target());
+  // The stated demand has the needs of the other form.
+  if (std::exchange(watch.is_behind_upload, is_behind) != is_behind)
+    launches_.set_demands(service.id, {}, 0, 0);
+  if (watch.are_mounted || watch.replace_lost || is_behind)
     mount_copies(app);
   watch.relaxed = std::move(relaxed);
   return is_asking ? watch.asked_at + pause : (now / pause + 1) * pause;

@@ -15,6 +15,8 @@ namespace agora::service {
 /// - A release starts first, after an answer that is newer than the release.
 /// - If the volume cannot be had, instances run elsewhere on the copy. That is
 ///   read-only, so no write can be lost.
+/// - So does the earlier version while a release waits, as after a failed
+///   migration: the volume has that release's files already.
 ///
 /// Without such an answer, the stored strategies of a single writer hold.
 class copy_handler {

@@ -69,6 +69,8 @@ struct copy_watch {
   bool are_mounted = false;
   /// The same for an app that stays with its other volumes.
   bool replace_lost = false;
+  /// The same while the volumes have the files of a later version.
+  bool is_behind_upload = false;
   /// Its release waits to hear whether it may start first.
   bool holds_release = false;
   /// The definition in force, without what only written volumes need.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/process/files/staged_tree.hpp"
 #include "runtime/process/files/upload_mark.hpp"
+#include "runtime/process/files/upload_undo.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 #include <gtest/gtest.h>
@@ -80,6 +81,47 @@ TEST_F(FileCopyTest, ARandomTreeArrivesWholeAndWithItsMark) {
   EXPECT_TRUE(is_unwritten(to));
   put(to / "new", "");
   EXPECT_FALSE(is_unwritten(to));
+}
+
+TEST_F(FileCopyTest, OnlyAWithdrawnAndUnwrittenUploadIsUndone) {
+  using std::filesystem::perms;
+  for (const auto* name : {"kept", "new/a", "was-file/a", "was-dir", ".git/a"})
+    put(to / name, "later");
+  permissions(to / "kept", perms::owner_read);
+  put(outside / "a", "outside");
+  create_symlink(outside, to / "link");
+  upload_mark mark{.changed_ns = 2};
+  walk_tree(AT_FDCWD, to, [&](const tree_entry& entry) {
+    mark.add(entry);
+    return walk::proceed;
+  });
+  mark.store(to);
+  if (upload_mark::of(to).files == 0)
+    GTEST_SKIP() << "the file system has no extended attributes";
+  earlier_upload earlier{.stamp = 1'000'000'000, .withdrawn = {3}};
+  for (const auto* name : {"./kept", "./was-file", "./was-dir/a", "./link/a"})
+    earlier.files[name] = {"earlier", true};
+  auto later = contents(to);
+  ASSERT_EQ(undo_upload(to, earlier), "");
+  EXPECT_EQ(contents(to), later);
+
+  earlier.withdrawn.insert(2);
+  put(to / "row", "data");
+  ASSERT_EQ(undo_upload(to, earlier), "");
+  remove(to / "row");
+  EXPECT_EQ(contents(to), later);
+
+  ASSERT_EQ(undo_upload(to, earlier), "");
+  const std::map<std::string, std::string> wanted{
+    {".git", ""},    {".git/a", "later"},     {"kept", "earlier"},
+    {"link", ""},    {"link/a", "earlier"},   {"was-file", "earlier"},
+    {"was-dir", ""}, {"was-dir/a", "earlier"}};
+  EXPECT_EQ(contents(to), wanted);
+  EXPECT_EQ(std::filesystem::status(to / "kept").permissions(),
+            perms::owner_read | perms::owner_exec);
+  EXPECT_EQ(contents(outside).at("a"), "outside");
+  EXPECT_TRUE(is_unwritten(to));
+  EXPECT_EQ(upload_mark::of(to).changed_ns, earlier.stamp);
 }
 
 TEST_F(FileCopyTest, AStreamThatIsCutAnywhereChangesNothing) {

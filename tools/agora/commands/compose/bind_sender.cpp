@@ -4,6 +4,7 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/compose/upload_planner.hpp"
@@ -300,6 +301,19 @@ status about_bind(const bind_upload& bind, const status& why) {
               "cannot send " + shown_source(bind) + ": " + text_of(why));
 }
 
+/// Dropping a rollback's label would restart a service whose files are the
+/// same.
+void keep_withdrawals(const site_object& old, site_object& service) {
+  const auto& before = old.fields["labels"];
+  auto labels = service.fields["labels"];
+  for (const auto& volume : mounted_volumes(service))
+    if (auto key = sent_files::withdrawn_label + volume,
+        sent = sent_files::sent_label + volume;
+        !before[key].is_null() && before[sent].text() == labels[sent].text())
+      labels.set(key, before[key]);
+  service.fields.set("labels", std::move(labels));
+}
+
 } // namespace
 
 status size_new_binds(translation& site, const translation_options& options) {
@@ -367,6 +381,7 @@ status check_sync_flags(const translation& site, const project_flags& flags) {
 
 void keep_unsent_copies(const sent_binds& sent, const site_object& old,
                         site_object& service) {
+  keep_withdrawals(old, service);
   auto other_files = [&](const site_object& one) {
     auto contents = contents_of_files(one);
     for (const auto& mount : service.fields["container"]["volumes"].items())

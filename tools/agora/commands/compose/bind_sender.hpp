@@ -27,7 +27,8 @@ struct sent_binds {
 };
 
 /// Gives `service` the files of `old` if they differ only in the copies of
-/// binds that were held back. It would otherwise restart, and see no edit.
+/// binds that were held back. It would otherwise restart, and see no edit. For
+/// the same reason, it keeps what a rollback has noted of unchanged binds.
 void keep_unsent_copies(const sent_binds& sent, const site_object& old,
                         site_object& service);
 

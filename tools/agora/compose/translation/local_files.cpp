@@ -4,6 +4,7 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/process/files/upload_undo.hpp"
 
 #include <fstream>
 
@@ -35,8 +36,7 @@ std::set<std::string> files_at(const std::string& root) {
   for (fs::recursive_directory_iterator at{root, bad}, end;
        !bad && at != end && files.size() <= shipped_files_limit;
        at.increment(bad))
-    if (auto name = at->path().filename().string();
-        name.starts_with(".git") || name == ".keep")
+    if (agora::files::is_left_out_of_copies(at->path().filename().string()))
       at.disable_recursion_pending();
     else if (!fs::is_directory(at->symlink_status(bad)))
       files.insert(at->path());
