@@ -58,12 +58,49 @@ result<std::vector<std::string>> tool_variables(const master_handles& node,
   return all;
 }
 
-/// Its status must say whether the release has succeeded, so the answer comes
+bool is_removal(const exchange& asked) {
+  return asked.request.method == "DELETE";
+}
+
+/// A removal must not go ahead on a parameter that it would ignore.
+status check_removal_parameters(const exchange& asked) {
+  for (const auto& [name, value] : asked.target.query)
+    if (name != "tenant" && name != "dry_run" && name != "wait_timeout")
+      return fail(errc::invalid_argument,
+                  "the parameter " + quoted_excerpt(name) + " is unknown");
+  return asked.request.body.empty()
+           ? status{}
+           : fail(errc::invalid_argument, "this route takes no body");
+}
+
+status make_tool_directory(const fs::path& place) {
+  std::error_code unmade;
+  fs::create_directories(place / tool_directory, unmade);
+  return unmade ? fail(errc::io_failed,
+                       "this master cannot run the tool: " + unmade.message())
+                : status{};
+}
+
+/// What follows `agora`.
+std::vector<std::string>
+removal_arguments(const planning::ProjectUpload& wish) {
+  // After "/" or "=", no value can pass for a flag.
+  std::vector<std::string> words{
+    "project", "remove", "/" + wish.project(), "--yes",
+    "--wait-timeout=" + std::to_string(wish.wait_timeout()) + "s"};
+  if (!wish.tenant().empty())
+    words.push_back("--tenant=" + wish.tenant());
+  if (wish.dry_run())
+    words.emplace_back("--dry-run");
+  return words;
+}
+
+/// Its status must say whether the command has succeeded, so the answer comes
 /// only at the end.
-http_response run_up(const planning::ProjectUpload& wish,
-                     const fs::path& directory,
-                     std::vector<std::string> variables,
-                     const std::stop_token& stop) {
+http_response run_tool(const planning::ProjectUpload& wish, bool removes,
+                       const fs::path& directory,
+                       std::vector<std::string> variables,
+                       const std::stop_token& stop) {
   using namespace std::chrono_literals;
   constexpr uint64_t unpacked_bytes_limit = uint64_t{1} << 30;
   std::error_code ignored;
@@ -72,7 +109,8 @@ http_response run_up(const planning::ProjectUpload& wish,
   host_program up{
     {"/bin/sh", "-c", R"(exec "$@" >"$0" 2>&1)", directory / output_file, tool},
     std::move(variables)};
-  for (auto& word : up_arguments(wish, directory / tool_directory))
+  for (auto& word : removes ? removal_arguments(wish)
+                            : up_arguments(wish, directory / tool_directory))
     up.arguments.push_back(std::move(word));
   for (const auto* name : {"HOME=", "TMPDIR="})
     up.environment.push_back(name + (directory / tool_directory).string());
@@ -100,9 +138,14 @@ http_response run_up(const planning::ProjectUpload& wish,
   auto text = tail_of_output(directory);
   if (!done && code_of(done.error()) != errc::launch_failed)
     text += "agora: " + text_of(done.error())
-            + "; a release that has begun goes on\n";
-  logfmt::info("project uploaded project={} succeeded={}", wish.project(),
-               static_cast<bool>(done));
+            + (removes ? "; the same request goes on from there\n"
+                       : "; a release that has begun goes on\n");
+  if (!removes)
+    logfmt::info("project uploaded project={} succeeded={}", wish.project(),
+                 static_cast<bool>(done));
+  else if (!wish.dry_run())
+    logfmt::info("project removed project={} succeeded={}", wish.project(),
+                 static_cast<bool>(done));
   return {done ? 200 : failed_release_status,
           {{"Content-Type", "text/plain; charset=utf-8"}},
           std::move(text)};
@@ -124,6 +167,9 @@ public:
 
   answer serve(const exchange& asked) {
     constexpr size_t limit_of_owner = 4;
+    if (auto bad
+        = is_removal(asked) ? check_removal_parameters(asked) : status{})
+      return coded_error(bad);
     auto wish = read_upload_request(asked);
     auto variables = wish ? tool_variables(node_, asked) : wish.error();
     if (!variables)
@@ -134,9 +180,12 @@ public:
                 variables = std::move(*variables),
                 place = directory_ / std::to_string(++count_),
                 stop = lane_.stop_token()]() mutable {
-      auto bad = receive_upload(asked, place / tool_directory, wish);
-      auto response = bad ? coded_error(bad)
-                          : run_up(wish, place, std::move(variables), stop);
+      auto removes = is_removal(asked);
+      auto bad = removes ? make_tool_directory(place)
+                         : receive_upload(asked, place / tool_directory, wish);
+      auto response
+        = bad ? coded_error(bad)
+              : run_tool(wish, removes, place, std::move(variables), stop);
       remove_upload(place);
       end_upload(owner);
       asked.reply->send(std::move(response));
@@ -183,7 +232,7 @@ void add_upload_route(router& routes, const master_handles& node,
   routes.add("agora/v1/projects", permission::operate, lane::quick,
              for_projects<mesos::route_handler>(
                std::bind_front(&upload_runner::serve, runner)),
-             "PUT");
+             "PUT, DELETE");
 }
 
 } // namespace agora::web

@@ -9,7 +9,8 @@
 namespace agora::web {
 
 /// Adds PUT /agora/v1/projects/NAME, which runs `agora up` on its body with the
-/// caller's token. Any master does that itself.
+/// caller's token, and DELETE, which runs `agora project remove`. Any master
+/// does that itself.
 /// @param directory For the uploads in progress. It is emptied.
 void add_upload_route(router& routes, const master_handles& node,
                       std::filesystem::path directory);

@@ -101,6 +101,18 @@ serveSteps({
     await ui.shoot("project");
   },
 
+  /** Returns what the dialog has listed. */
+  async remove_project(ui, {name}) {
+    await ui.follow("Projects");
+    await ui.follow(name);
+    let listed;
+    await act(ui, "Remove project", async (dialog) => {
+      listed = await dialog.locator("pre").innerText();
+    });
+    await ui.page.getByText("No projects yet").waitFor();
+    return listed;
+  },
+
   async add_machine(ui, {kind}) {
     await ui.follow("Machines");
     await act(ui, "Add machine",

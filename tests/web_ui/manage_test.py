@@ -285,6 +285,9 @@ class ReleasesTest(ProjectsBase):
         eventually(lambda: self.tool(
             "--tenant", "team", "project", "list").stdout.endswith("serving\n"))
         self.assertEqual(version(), "old\n")
+        self.assertRegex(do("remove_project", name="blog"),
+                         "(?s)app /blog/web.*variable V.*release 1")
+        self.assertNotIn("blog", self.agora("--tenant", "team", "app", "list"))
 
 
 class DomainsTest(Site):

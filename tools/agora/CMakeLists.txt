@@ -83,6 +83,7 @@ agora_library(tools/agora_commands
           commands/sharing/external_commands.cpp
           commands/volume/volume_requests.cpp commands/compose/compose_commands.cpp
           commands/compose/deployed_project.cpp commands/compose/down_command.cpp
+          commands/compose/project_remover.cpp commands/compose/remove_command.cpp
           commands/compose/image_builder.cpp commands/compose/up_checks.cpp
           commands/compose/up_command.cpp commands/compose/bind_sender.cpp
           commands/compose/upload_planner.cpp commands/compose/shim_job.cpp

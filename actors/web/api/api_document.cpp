@@ -140,11 +140,11 @@ private:
                                         : content(std::move(schema))}}},
       {"default", json_object{{"description", "Refused or failed"},
                               {"content", content(reference("Error"))}}}};
-    if (route.name == "releaseProject")
+    if (route.name == "releaseProject" || route.name == "removeProject")
       for (auto status : {200, failed_release_status})
         all.set(
           std::to_string(status),
-          json_object{{"description", "The output of `agora up`"},
+          json_object{{"description", "The output of the command"},
                       {"content", content(of_type("string"), "text/plain")}});
     return all;
   }

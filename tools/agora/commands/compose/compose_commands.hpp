@@ -43,6 +43,10 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app);
 void add_project_commands(command& line, const tool_settings& tool,
                           app_settings& app);
 
+/// Declares `remove` below `project`.
+void add_remove_command(command& project, const tool_settings& tool,
+                        app_settings& app);
+
 status bring_up(const tool_settings& tool, const app_settings& app,
                 const project_flags& flags);
 

@@ -1,10 +1,10 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-import {useContext, useState} from "preact/hooks";
+import {useContext, useEffect, useState} from "preact/hooks";
 import {api} from "../data/api";
 import {IdentityContext, useFrameworks, usePermissions} from "../data/cluster";
-import {get, send, withQuery} from "../data/http";
-import {useLive} from "../data/live";
+import {asApiError, get, send, withQuery} from "../data/http";
+import {type Live, useLive} from "../data/live";
 import {emptyText, schedulerTimeoutMs, servicesApi, useGathered}
   from "../data/services";
 import {ago, counted} from "../format";
@@ -24,6 +24,7 @@ interface Release {
   author: string;
   createdAt: string;
   restores?: number;
+  unreturnedBinds?: string[];
   failure?: string;
   waitsFor?: string;
 }
@@ -154,10 +155,41 @@ function Rollback({to}: {to: number}) {
   </Action>;
 }
 
+/** Its dry run, which is loaded once: each is a process on the master. */
+function RemovalList({route, setListed}: {
+  route: string, setListed: (isListed: boolean) => void,
+}) {
+  const [live, setLive] = useState<Live<string>>({});
+  useEffect(() => {
+    send("DELETE", route).then((answer) => answer.text()).then((data) => {
+      setLive({data});
+      setListed(true);
+    }, (thrown) => setLive({error: asApiError(thrown)}));
+    return () => setListed(false);
+  }, [route, setListed]);
+  return <Loaded live={live}>{(text) => <pre>{text}</pre>}</Loaded>;
+}
+
+function Removal({name, tenant}: {name: string, tenant: string}) {
+  const [isListed, setListed] = useState(false);
+  const route = (dry_run?: "true") => withQuery(
+    `${api}/projects/${encodeURIComponent(name)}`, {tenant, dry_run});
+  const remove = async () => {
+    await send("DELETE", route(), undefined,
+      AbortSignal.timeout(uploadTimeoutMs));
+    location.hash = link("projects");
+  };
+  return <Action label="Remove project" title={`Remove ${name} for good?`}
+    danger disabled={!isListed} change={remove}>
+    <RemovalList route={route("true")} setListed={setListed}/>
+  </Action>;
+}
+
 export function ProjectPage() {
   const {operate} = usePermissions();
   const [framework, name] = [parameter("framework"), parameter("id")];
   const owner = useFrameworks().data?.find((one) => one.id === framework);
+  const tenant = owner?.is_tenant ? owner.name : "";
   const live = useLive(projectRoute(""), async () => {
     const {releases} = await get<{releases: Release[]}>(
       projectRoute("releases"));
@@ -168,10 +200,13 @@ export function ProjectPage() {
   const latest = live.data?.releases[0];
   return <>
     <Heading title={name} above="Project" state={latest && stateOf(latest)}>
-      {operate && owner &&
-        <Upload name={name} tenant={owner.is_tenant ? owner.name : ""}/>}
+      {operate && owner && <>
+        <Upload name={name} tenant={tenant}/>
+        <Removal name={name} tenant={tenant}/>
+      </>}
     </Heading>
-    <Warnings of={[latest?.failure || latest?.waitsFor || []].flat()}/>
+    <Warnings of={[latest?.failure || latest?.waitsFor || [],
+      latest?.unreturnedBinds ?? []].flat()}/>
     <Loaded live={live}>{({releases, runs}) => <>
       <Card title="What runs">
         <Table rows={runs} empty="Nothing runs." columns={[
