@@ -7,7 +7,7 @@ agora_library(actors/agent/isolation ACTORS
           container_images.cpp
           linux_host.cpp name_files.cpp device_planner.cpp
           container_privileges.cpp container_setup.cpp backup_files.cpp
-          builder_files.cpp external_mounts.cpp
+          builder_files.cpp external_mounts.cpp withdrawn_uploads.cpp
           copy/file_mirror.cpp copy/paused_copy.cpp copy/volume_mirror.cpp
   DEPENDS agora::actors_agent_disk_meter agora::actors_agent_network_driver
           agora::runtime_images)

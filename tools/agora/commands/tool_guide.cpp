@@ -55,6 +55,7 @@ down -p shop --volumes
 project releases shop
 project rollback shop --wait
 project list
+project remove staging --dry-run
 project set shop TAG=2 DB_PASSWORD
 project unset shop TAG
 project variables shop --show-values

@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/service/deployment/take_over.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
+#include "actors/frameworks/service/projects/bind_history.hpp"
 
 #include <algorithm>
 
@@ -160,8 +161,10 @@ const ReleaseRecord* previous_release(const release_list& list) {
   return nullptr;
 }
 
-rollback_plan plan_rollback(const ReleaseRecord& to, const release_list& list,
+rollback_plan plan_rollback(const ReleaseRecord& earlier,
+                            const release_list& list,
                             const service_table& table, findings& found) {
+  const auto to = with_withdrawn_uploads(earlier, list);
   rollback_plan plan;
   auto& release = plan.release;
   release.set_group(to.group());

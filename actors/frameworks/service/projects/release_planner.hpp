@@ -48,7 +48,8 @@ struct rollback_plan {
 };
 
 /// @param found Gets an error for an app that would start without its data.
-rollback_plan plan_rollback(const ReleaseRecord& to, const release_list& list,
+rollback_plan plan_rollback(const ReleaseRecord& earlier,
+                            const release_list& list,
                             const service_table& table, findings& found);
 
 } // namespace agora::service

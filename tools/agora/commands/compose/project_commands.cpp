@@ -104,6 +104,7 @@ tool_exit roll_back_project(const tool_settings& tool, const app_settings& app,
     return report(release.error());
   if (app.wait && (*release)["state"].text() != "SUCCEEDED")
     return report(releases.explain_failure(*release, {}, app.wait_timeout));
+  std::fputs(unreturned_view(*release).c_str(), stderr);
   if (tool.json())
     return print_json(*release);
   auto name = "/" + printable((*release)["project"].text());
@@ -190,6 +191,7 @@ void add_project_commands(command& line, const tool_settings& tool,
     return static_cast<int>(
       roll_back_project(tool, app, client(), with->number));
   });
+  add_remove_command(project, tool, app);
   auto& names = project.subcommand(
     "variables", "Lists the variables that the cluster keeps for a project.");
   names.flags_only();

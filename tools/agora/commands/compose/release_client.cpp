@@ -135,7 +135,15 @@ std::string runs_view(const json_value& release) {
                             : ", " + to_json(one["instances"]) + " instances")
             + "\n";
   }
-  return text.empty() ? text : "What runs now:\n" + text;
+  return (text.empty() ? text : "What runs now:\n" + text)
+         + unreturned_view(release);
+}
+
+std::string unreturned_view(const json_value& release) {
+  std::string text;
+  for (const auto& sentence : release["unreturnedBinds"].items())
+    text += "warning: " + printable(sentence.text()) + "\n";
+  return text;
 }
 
 } // namespace agora::compose

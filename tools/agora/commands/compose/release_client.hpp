@@ -57,4 +57,7 @@ private:
 /// One line for each app and job in a release's `runs`.
 std::string runs_view(const json_value& release);
 
+/// A warning for each bind whose files a rollback does not return.
+std::string unreturned_view(const json_value& release);
+
 } // namespace agora::compose

@@ -3,6 +3,7 @@
 #include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "tools/agora/commands/compose/bind_sender.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
@@ -28,10 +29,6 @@ namespace {
 /// restart could neither join the project's deployment nor replace a stuck one,
 /// as a changed label does.
 constexpr const char* renewals_label = "compose.secrets";
-
-/// Followed by a volume's id: the time of its last upload. It comes from the
-/// volume, so the next `up` restarts a service if this one is interrupted.
-constexpr const char* upload_label = "compose.sent";
 
 /// Users must not be sent to plain HTTP if the host has a certificate.
 std::string address_of(const json_value& published, const std::string& host) {
@@ -128,7 +125,7 @@ struct project_starter {
       labels.set(volumes_label, join_words(volumes));
     const auto* old = project.find(service.kind, service.id);
     for (const auto& id : volumes)
-      if (auto key = upload_label + id; uploaded.times.contains(id))
+      if (auto key = sent_files::sent_label + id; uploaded.times.contains(id))
         labels.set(key, uploaded.times.at(id));
       else if (old != nullptr && !old->fields["labels"][key].is_null())
         labels.set(key, old->fields["labels"][key]);
