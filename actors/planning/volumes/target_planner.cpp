@@ -76,6 +76,30 @@ status apply_constraints(const target_planner& facts, const json_value& user,
   return {};
 }
 
+/// Whether every app on these volumes has an instance on another agent, which
+/// serves while this one waits.
+bool has_replicas(const target_planner& facts, const wanted_transfer& wanted) {
+  auto is_replicated = false;
+  for (const auto& user : facts.users) {
+    if (std::ranges::none_of(wanted.volumes(), [&](const std::string& id) {
+          return mounts(user, wanted.role(), id);
+        }))
+      continue;
+    is_replicated
+      = std::ranges::any_of(facts.users, [&](const json_value& peer) {
+          if (peer["id"].text() != user["id"].text()
+              || peer["role"].text() != wanted.role()
+              || peer["isSuspended"].is_true())
+            return false;
+          auto agent = destination_of(facts, peer);
+          return !agent.empty() && agent != wanted.source();
+        });
+    if (!is_replicated)
+      return false;
+  }
+  return is_replicated;
+}
+
 } // namespace
 
 v1::Offer place_of_agent(const session::AgentSummary& agent) {
@@ -126,9 +150,10 @@ status target_planner::narrow(wanted_transfer& wanted,
                               const std::string& to) const {
   std::set<const json_value*> affected;
   for (const auto& id : wanted.volumes())
-    for (const auto& user : users)
-      if (mounts(user, wanted.role(), id))
-        affected.insert(&user);
+    for (const auto* list : {&users, &jobs})
+      for (const auto& user : *list)
+        if (mounts(user, wanted.role(), id) && !user["placement"].is_null())
+          affected.insert(&user);
   auto places = places_in(agents);
   auto allowed = to.empty() ? places : place_table{{to, places[to]}};
   for (const auto* user : affected) {
@@ -164,8 +189,13 @@ status target_planner::narrow_drain(const std::string& agent,
             && std::ranges::none_of(users, is_user))
         || std::ranges::any_of(change.start(), has_it))
       continue;
-    if (auto bad = narrow(*change.add_start() = group_of(one, true)))
+    auto& wanted = *change.add_start() = group_of(one, true);
+    if (auto bad = narrow(wanted))
       return bad;
+    // As a database with three members on three machines.
+    if (wanted.targets_size() == 1 && wanted.targets(0) == agent
+        && has_replicas(*this, wanted))
+      wanted.set_stays(true);
   }
   return {};
 }

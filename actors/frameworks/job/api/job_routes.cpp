@@ -7,6 +7,8 @@
 #include "actors/frameworks/job/api/job_views.hpp"
 #include "actors/frameworks/job/api/native_routes.hpp"
 #include "actors/frameworks/job/api/project_jobs.hpp"
+#include "actors/frameworks/job/model/attempt_builder.hpp"
+#include "runtime/json/json_codec.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
 
@@ -99,13 +101,17 @@ http_response get_volumes(job_call& call) {
   for (const auto& [id, job] : call.view.jobs.all())
     // An active run retries its tasks with the definition that it began with.
     for (const auto& version : job.versions) {
-      auto task = job.definition(version.first).task();
-      if (auto names = service::shared_volumes_of(task);
-          !names.empty() && project_of(call).contains(id))
-        list.add(
-          json_object{{"id", id},
-                      {"role", task.role()},
-                      {"volumes", to_json_array(names, persistence_id_of)}});
+      auto definition = job.definition(version.first);
+      auto names = service::shared_volumes_of(definition.task());
+      if (names.empty() || !project_of(call).contains(id))
+        continue;
+      v1::Demand rules;
+      placement_request_of(definition, call.view.home_region)
+        .constraints.describe(rules);
+      list.add(json_object{{"id", id},
+                           {"role", definition.task().role()},
+                           {"volumes", to_json_array(names, persistence_id_of)},
+                           {"placement", *parse_json(to_json(rules))}});
     }
   return list.finish();
 }

@@ -79,6 +79,14 @@ TEST_F(VolumeUsersTest, UniqueCountsAPeerWhereItIsMovingTo) {
   EXPECT_THAT(drain().start(0).targets(), ElementsAre("a", "b"));
 }
 
+TEST_F(VolumeUsersTest, AMoveMeetsTheConstraintsOfAJob) {
+  add_volume("/1", "a");
+  add_user("'placement':{'constraints':[{'field':'hostname','kind':'IS',"
+           "'value':'c'}]},'volumes':['1']");
+  planner.jobs = std::exchange(planner.users, {});
+  EXPECT_THAT(drain().start(0).targets(), ElementsAre("c"));
+}
+
 TEST_F(VolumeUsersTest, ABackupIsOverdueAfterItsPlannedTimeAndTimeout) {
   auto& data = add_volume("/1", "a");
   add_user("'volumes':['1']");
