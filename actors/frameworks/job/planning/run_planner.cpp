@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/planning/run_planner.hpp"
 
+#include "actors/frameworks/job/model/job_codec.hpp"
 #include "actors/frameworks/job/planning/prerequisite_planner.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
+#include "actors/frameworks/job/state/run_id.hpp"
 
 #include <algorithm>
 
@@ -52,6 +54,34 @@ bool has_waiting_indexes(const Run& run) {
 }
 
 } // namespace
+
+bool is_planned_run(const Run& run) {
+  return run.trigger() != Run::MANUAL && !run.has_backfill()
+         && !run.has_retried_at() && parse_planned_id(run.workflow());
+}
+
+bool gives_way(const job_context& context, const active_run& run) {
+  auto has_failed = [](const auto& entry) {
+    return entry.second.failures() > 0;
+  };
+  if (run.record.has_backfill() || run.record.stopping()
+      || context.jobs.find(run.record.job())->overlap != Job::FORBID
+      || std::ranges::none_of(run.attempts, has_failed))
+    return false;
+  auto job = context.definition_of(run.record);
+  // With `catchUp: all`, no time stands in for another.
+  return job.retries() == unlimited_retries
+         && job.schedule().catch_up() != Schedule::ALL;
+}
+
+bool has_planned_successor(const job_context& context, const Run& run) {
+  return std::ranges::any_of(
+    context.runs.of_job(run.job()).active, [&](uint64_t number) {
+      const auto& other = context.runs.active_at(number).record;
+      return other.state() == Run::WAITING && !other.stopping()
+             && is_planned_run(other);
+    });
+}
 
 size_t launchable_tasks(const job_context& context, const Job& job,
                         const active_run& run) {

@@ -33,6 +33,16 @@ struct run_plan {
 run_plan plan_run(const job_context& context, const Job& job,
                   const active_run& run);
 
+/// Whether a schedule has started it or its workflow, for the present.
+bool is_planned_run(const Run& run);
+
+/// Whether a run has failed and would be retried without end. It gives way to
+/// its job's next planned run, or one bad night would stop the job for ever.
+bool gives_way(const job_context& context, const active_run& run);
+
+/// Whether a planned run of the same job waits behind `run`.
+bool has_planned_successor(const job_context& context, const Run& run);
+
 /// How many tasks a run whose plan is to launch could start now.
 size_t launchable_tasks(const job_context& context, const Job& job,
                         const active_run& run);

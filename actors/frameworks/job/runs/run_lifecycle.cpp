@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 #include "actors/frameworks/job/planning/input_planner.hpp"
+#include "actors/frameworks/job/planning/run_planner.hpp"
 #include "actors/frameworks/job/runs/workflow_lifecycle.hpp"
 #include "actors/frameworks/job/state/index_set.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
@@ -147,10 +148,11 @@ admission plan_admission(const job_context& context, const job_entry& job,
   std::vector<const Run*> earlier;
   if (job.overlap != Job::ALLOW)
     for (auto number : context.runs.of_job(job.id).active)
-      if (const auto& other = context.runs.active_at(number).record;
-          !other.stopping() && !other.has_backfill()
-          && !other.behind_backfill())
-        earlier.push_back(&other);
+      if (const auto& other = context.runs.active_at(number);
+          !other.record.stopping() && !other.record.has_backfill()
+          && !other.record.behind_backfill()
+          && !(is_planned_run(run) && gives_way(context, other)))
+        earlier.push_back(&other.record);
   auto verdict = plan_overlap(job.overlap, run, earlier, context.resumed_at);
   // No other run reports this failure, or cleans up after this workflow.
   auto must_run
@@ -169,6 +171,10 @@ void open_run(job_context& context, Run run, bool replaces) {
       if (auto& other = context.runs.active_at(number);
           !other.record.stopping() && !other.record.has_backfill())
         stop_run(context, other, Run::REPLACED, "replaced by run " + run.id());
+  for (auto number : context.runs.of_job(run.job()).active)
+    if (const auto& other = context.runs.active_at(number);
+        gives_way(context, other))
+      context.changed_runs.insert(other.record.id());
   if (is_behind_backfill(context, run))
     run.set_behind_backfill(true);
   enter_workflow(context, run);

@@ -51,6 +51,13 @@ void give_up_unreachable(job_context& context, active_run& run) {
       give_up_index(context, run, attempt.index());
 }
 
+/// A retry that is running may still succeed, so it is not killed.
+void give_way(job_context& context, active_run& run) {
+  run.record.set_cause(Run::TASK_FAILED);
+  run.record.set_reason("it was retried until the next planned run was due");
+  cancel_retries(context, run);
+}
+
 /// Its launches were all dropped, so their indexes have not failed.
 void expire_run(job_context& context, active_run& run) {
   while (!run.attempts.empty())
@@ -111,6 +118,9 @@ run_plan review_run(job_context& context, active_run& run) {
     conclude_gang(context, definition, run);
   if (record.stopping())
     cancel_retries(context, run);
+  else if (!run.retries.empty() && gives_way(context, run)
+           && has_planned_successor(context, record))
+    give_way(context, run);
   auto plan = plan_run(context, definition, run);
   if (timeout_at)
     plan.wake_at = std::min(*timeout_at, plan.wake_at.value_or(*timeout_at));

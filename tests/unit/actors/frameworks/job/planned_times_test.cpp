@@ -37,6 +37,24 @@ TEST_F(JobMachineTest, AYearOfDowntimeIsOneRecordThatAnswersForEachTime) {
   EXPECT_EQ(parse_task_id(launch("/a")).run, "a.20280101T000000Z");
 }
 
+TEST_F(JobMachineTest, EndlessRetriesGiveWayToTheNextPlannedRun) {
+  deploy("/a", "schedule: '* * * * *', retries: unlimited");
+  wait(one_minute);
+  report(launch("/a"), v1::TASK_FAILED);
+  wait(one_minute);
+  EXPECT_EQ(history("/a"), "TASK_FAILED WAITING");
+  report(launch("/a"), v1::TASK_FAILED);
+  wait(one_minute / 2);
+  // A retry that is running is neither killed nor a reason to skip.
+  auto retry_task = launch("/a");
+  wait(one_minute / 2);
+  EXPECT_THAT(take_kills(), IsEmpty());
+  EXPECT_THAT(offer(), IsEmpty());
+  fail_over();
+  report(retry_task, v1::TASK_FAILED);
+  EXPECT_EQ(parse_task_id(launch("/a")).run, "a.20270101T000300Z");
+}
+
 TEST_F(JobMachineTest, RetriesOneMissedTime) {
   deploy("/a", each_minute);
   fail_over(5 * one_minute);
