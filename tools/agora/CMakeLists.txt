@@ -90,7 +90,7 @@ agora_library(tools/agora_commands
           commands/compose/build_context.cpp commands/compose/ignore_rules.cpp
           commands/compose/cluster_builder.cpp commands/compose/project_builds.cpp
           commands/compose/project_rules.cpp commands/container/copy_command.cpp
-          commands/container/container_files.cpp
+          commands/container/container_files.cpp commands/compose/job_images.cpp
           commands/site/site_cluster.cpp commands/site/site_commands.cpp
           output/console.cpp commands/app/event_commands.cpp
           commands/job/job_backfill_commands.cpp

@@ -268,6 +268,7 @@ SiteObject:
     id: text
     fields: object
     delete: flag
+    keep: flag
     lockedBy: text
 SiteObjects:
   required: [objects]
@@ -440,5 +441,6 @@ Attempt:
     startedAt: time
     endedAt: time
     retryAt: time
+    imageDigest: text
     exitCode: signed
     message: text

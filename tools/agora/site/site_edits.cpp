@@ -215,6 +215,8 @@ json_array named_service_ports(const site_edits& edits) {
 json_value site_request(const std::string& tenant, const site_edits& edits) {
   auto objects = to_json_array(edits, [](const site_object& one) {
     json_value object = json_object{{"kind", one.kind}, {"id", one.id}};
+    if (one.keeps_unnamed)
+      object.set("keep", true);
     return one.fields.is_null() ? object.set("delete", true)
                                 : object.set("fields", one.fields);
   });

@@ -22,6 +22,9 @@ struct site_object {
   std::string tenant = {};
   /// Where it was read, for messages.
   std::string file = {};
+  /// It comes from a project's files, so its scheduler keeps the scale, the
+  /// suspension and the backups that `fields` do not name.
+  bool keeps_unnamed = false;
 
   /// Whether the masters hold it, and not a scheduler.
   bool is_of_masters() const {

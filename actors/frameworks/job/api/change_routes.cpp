@@ -102,6 +102,19 @@ json_array describe_totals(const job_context& before,
           service::roles_total("roles of jobs", jobs.roles(), roles)};
 }
 
+/// Someone who has stopped a harmful job must not start it by a release or a
+/// rollback, unless the project's files say so.
+void keep_suspension(Job& job, const job_entry* stored, const std::string& path,
+                     findings& found) {
+  if (stored == nullptr || !stored->suspended
+      || stored->record.suspended_by_release())
+    return;
+  job.set_suspended(true);
+  found.warn(path + "/suspended",
+             "stays so, since the files do not name it; `agora job resume` "
+             "changes it");
+}
+
 job_change read_site(job_call& call, const job_context& before) {
   job_change change{.force = call.flag("force")};
   change.holds = call.body["hold"].is_true();
@@ -121,7 +134,12 @@ job_change read_site(job_call& call, const job_context& before) {
     }
     auto definition = object["fields"];
     auto job = read_job(definition.set("id", object["id"]), path, call.found);
-    if (const auto* stored = before.jobs.find(job.id()); call.flag("stopped"))
+    const auto* stored = before.jobs.find(job.id());
+    if (object["keep"].is_true() && object["fields"]["suspended"].is_null())
+      keep_suspension(job, stored, path, call.found);
+    else if (object["keep"].is_true() && job.suspended())
+      change.suspended_by_release.insert(job.id());
+    if (call.flag("stopped"))
       job.set_suspended(stored == nullptr || stored->suspended);
     change.deployed.push_back({std::move(job), path});
   }

@@ -45,6 +45,7 @@ json_value attempt_view(const Attempt& attempt) {
   put_outcome(view, attempt);
   put_time(view, "retryAt", attempt.retry_at());
   put_text(view, "message", attempt.message());
+  put_text(view, "imageDigest", attempt.image_digest());
   return view;
 }
 

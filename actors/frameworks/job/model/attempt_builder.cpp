@@ -11,6 +11,7 @@
 #include "actors/frameworks/job/model/step_values.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_output.hpp"
+#include "runtime/validation/container_options.hpp"
 
 namespace agora::jobs {
 
@@ -162,6 +163,10 @@ v1::Offer::Operation build_launch(const Job& job, const attempt_facts& facts,
   if (task.has_executor())
     return service::launch_in_executor(task, facts.task_id, std::move(tasks[0]),
                                        agent, given.amount);
+  // Its agent asks the registry anyway, and then reports the tag's digest.
+  if (const auto& docker = task.container().docker();
+      docker.force_pull_image() && has_registry_tag(docker.image()))
+    info.mutable_container()->mutable_image_pin()->set_must_pull(true);
   return kit::make_launch(std::move(tasks), agent, given.amount);
 }
 

@@ -10,6 +10,7 @@
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/validation/agent_needs.hpp"
+#include "runtime/validation/container_options.hpp"
 
 #include <algorithm>
 
@@ -65,6 +66,8 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
     attempt.set_state(v1::TASK_DROPPED);
   else if (update.state() == v1::TASK_DROPPED)
     attempt.set_state(v1::TASK_GONE);
+  if (is_image_digest(update.image_digest()))
+    attempt.set_image_digest(update.image_digest());
   attempt.clear_retry_at();
   attempt.clear_message();
   if (outcome == attempt_outcome::timed_out)

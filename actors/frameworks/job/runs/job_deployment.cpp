@@ -232,7 +232,10 @@ void apply_deployment(job_context& context, const job_change& change,
   context.commits.atomically([&] {
     for (const auto* job : changed)
       announce_job(context, events::job_deployed,
-                   context.jobs.define(*job, context.now).id);
+                   context.jobs
+                     .define(*job, context.now,
+                             change.suspended_by_release.contains(job->id()))
+                     .id);
     for (const auto* job : changed)
       if (job->once() && change.have_succeeded)
         pass_once(context, job->id());

@@ -32,6 +32,8 @@ struct job_change {
   /// deployed jobs with `once` count as having succeeded, those and `repeated`
   /// lose their waiting runs, and none is removed while it runs.
   bool have_succeeded = false;
+  /// The deployed jobs that a project's files suspend.
+  std::set<std::string> suspended_by_release = {};
 };
 
 struct deployed_job {

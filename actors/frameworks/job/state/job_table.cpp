@@ -88,7 +88,8 @@ size_t job_table::bytes_of(const Job& definition) {
   return bytes;
 }
 
-job_entry& job_table::define(const Job& definition, timestamp now) {
+job_entry& job_table::define(const Job& definition, timestamp now,
+                             bool is_suspended_by_release) {
   auto& job = jobs_[definition.id()];
   auto& record = job.record;
   auto before = job.versions.empty() ? Job{} : job.definition();
@@ -117,6 +118,9 @@ job_entry& job_table::define(const Job& definition, timestamp now) {
   }
   record.clear_due();
   record.clear_held();
+  record.clear_suspended_by_release();
+  if (is_suspended_by_release)
+    record.set_suspended_by_release(true);
   requirements.note(definition_key(definition.id(), record.version()),
                     needs_this_release(definition));
   add_version(job, record.version(), definition);

@@ -111,7 +111,8 @@ public:
   static size_t bytes_of(const Job& definition);
 
   /// Adds a job, or a new version of it. New times are planned from `now`.
-  job_entry& define(const Job& definition, timestamp now);
+  job_entry& define(const Job& definition, timestamp now,
+                    bool is_suspended_by_release = false);
   void save(const job_entry& job);
   void erase_version(job_entry& job, uint64_t version);
   void erase(job_entry& job);

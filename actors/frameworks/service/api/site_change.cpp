@@ -12,6 +12,7 @@
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "actors/frameworks/service/api/site_totals.hpp"
 #include "actors/frameworks/service/codec/pod_codec.hpp"
+#include "actors/frameworks/service/projects/release_planner.hpp"
 
 #include <utility>
 
@@ -43,6 +44,19 @@ void read_site_group(json_value fields, const std::string& id,
   read_group(fields.set("id", id), "/", table, change, found);
 }
 
+/// For an app with `keep`, which comes from a project's files.
+Spec read_released_app(json_value object, const service_table& table,
+                       findings& found) {
+  auto fields = object.take("fields");
+  auto names_count = !fields["instances"].is_null();
+  if (const auto* present = table.target_of(object["id"].text()))
+    keep_unnamed_keys(fields, *present, found);
+  auto spec = read_site_service(object.set("fields", fields), table, found);
+  if (names_count)
+    spec.set_released_instances(spec.app().instances());
+  return spec;
+}
+
 void read_site_object(const json_value& object, const service_table& table,
                       bool stopped, site_change& change, findings& found) {
   const auto& kind = object["kind"].text();
@@ -65,7 +79,9 @@ void read_site_object(const json_value& object, const service_table& table,
       found.require(false, "/", text_of(rule.error()));
     return;
   }
-  auto spec = read_site_service(object, table, found);
+  auto spec = kind == "app" && object["keep"].is_true()
+                ? read_released_app(object, table, found)
+                : read_site_service(object, table, found);
   // A tenant's apps could not be created without its scheduler.
   if (const auto* before = table.target_of(id); stopped && kind != "tenant")
     set_instances(spec, before != nullptr ? before->app().instances() : 0);

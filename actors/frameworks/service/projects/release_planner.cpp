@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/projects/release_planner.hpp"
 
+#include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
+#include "actors/frameworks/service/codec/backup_key.hpp"
 #include "actors/frameworks/service/deployment/take_over.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/projects/bind_history.hpp"
@@ -21,6 +23,32 @@ json_value fields_of(const ReleaseRecord::Job& job) {
   return parsed ? std::move(*parsed) : json_value{};
 }
 
+/// Whether no release has given the app its count. A daemon's count follows
+/// from its agents.
+bool has_own_count(const Spec& spec) {
+  return !spec.app().daemon()
+         && (!spec.has_released_instances()
+             || spec.released_instances() != spec.app().instances());
+}
+
+/// A rollback must neither undo a scale by hand, nor end backups or let them
+/// expire sooner.
+void keep_present_settings(Spec& returning, const Spec& present) {
+  if (returning.has_released_instances())
+    set_instances(returning, returning.released_instances());
+  else if (has_own_count(present) && !returning.app().daemon())
+    set_instances(returning, present.app().instances());
+  if (!present.app().has_backup())
+    return;
+  auto app = returning.app();
+  *app.mutable_backup() = present.app().backup();
+  // The earlier version may have nothing to back up.
+  findings unfit;
+  validate_backup(app, "", unfit);
+  if (unfit.errors.empty())
+    *returning.mutable_app() = std::move(app);
+}
+
 void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
                        const service_table& table, findings& found) {
   const auto* present = table.target_of(id);
@@ -30,6 +58,8 @@ void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
                 id
                   + " would start on empty volumes; bring it back with `agora "
                     "app restore` first");
+  if (present != nullptr)
+    keep_present_settings(spec, *present);
   // A restart since then is no reason for another one.
   if (present != nullptr && is_same_config(*present, spec))
     spec.set_config(present->config());
@@ -44,8 +74,15 @@ void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
 void add_returning_jobs(ReleaseRecord& release, const ReleaseRecord& to,
                         const release_list& list) {
   *release.mutable_jobs() = to.jobs();
-  for (auto& entry : *release.mutable_jobs())
+  for (auto& entry : *release.mutable_jobs()) {
+    if (!entry.second.is_kept())
+      continue;
+    // It was listed as it ran, so no file has named its suspension.
+    auto fields = fields_of(entry.second);
+    fields.take("suspended");
+    entry.second.set_fields(to_json(fields));
     entry.second.clear_is_kept();
+  }
   std::set<std::string> later;
   for (auto at = list.upper_bound(to.number()); at != list.end(); ++at)
     for (const auto& entry : at->second.jobs())
@@ -62,6 +99,26 @@ principal_ptr caller_of(const ReleaseRecord& release) {
   auto who = std::make_shared<session::Principal>();
   who->ParseFromString(release.caller());
   return who;
+}
+
+void keep_unnamed_keys(json_value& fields, const Spec& present,
+                       findings& found) {
+  const auto& app = present.app();
+  // An autoscaled app keeps any count but 0 by itself.
+  if (fields["instances"].is_null() && has_own_count(present)
+      && flag_in(fields["daemon"]) != true
+      && app.instances() != App::default_instance().instances()
+      && (app.instances() == 0 || is_blank(fields["autoscale"]))) {
+    fields.set("instances", app.instances());
+    found.warn("/instances", "stays at " + std::to_string(app.instances())
+                               + ", since the files name no replicas; `agora "
+                                 "app scale` changes it");
+  }
+  if (fields["backup"].is_null() && app.has_backup()) {
+    fields.set("backup", write_definition(app.backup()));
+    found.warn("/backup", "stays, although the files lack it; `x-agora: "
+                          "{backup: {}}` ends it");
+  }
 }
 
 void take_apps(ReleaseRecord& release, const service_table& table,
@@ -87,10 +144,12 @@ bool has_same_apps(const ReleaseRecord& left, const ReleaseRecord& right) {
     if (!right.apps().contains(id)
         || !is_same_config(entry.second, right.apps().at(id)))
       return false;
-    // Neither a restart nor the autoscaler changes what a user has asked for.
+    // Neither a restart nor a count that a rollback keeps makes another
+    // release.
     auto other = right.apps().at(id);
     other.set_config(entry.second.config());
-    if (other.app().has_autoscale())
+    if (other.app().has_autoscale()
+        || (has_own_count(other) && has_own_count(entry.second)))
       set_instances(other, entry.second.app().instances());
     return is_same_target(entry.second, other)
            && left.rules().contains(id) == right.rules().contains(id);
@@ -131,7 +190,8 @@ json_value job_request(const ReleaseRecord& release, const std::string& tenant,
   std::map<std::string, json_value> objects;
   for (const auto& entry : release.jobs())
     if (!entry.second.is_kept() && entry.second.is_early() == is_early)
-      objects[entry.first] = json_object{{"fields", fields_of(entry.second)}};
+      objects[entry.first]
+        = json_object{{"fields", fields_of(entry.second)}, {"keep", true}};
   if (!is_early)
     for (const auto& id : release.removed_jobs())
       objects[id] = json_object{{"delete", true}};
@@ -180,8 +240,10 @@ rollback_plan plan_rollback(const ReleaseRecord& earlier,
     const auto& id = entry.first;
     auto& spec = plan.change.services[id];
     // Only a deletion by a user may give up an app's volumes.
-    if (!table.reservations_of(id).empty())
+    if (!table.reservations_of(id).empty()) {
       set_instances(spec.emplace(entry.second), 0);
+      spec->set_released_instances(0);
+    }
     if (table.rules.contains(id))
       plan.rules[id].reset();
   }

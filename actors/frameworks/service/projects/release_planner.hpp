@@ -15,6 +15,12 @@ namespace agora::service {
 /// Null on a cluster without security.
 principal_ptr caller_of(const ReleaseRecord& release);
 
+/// Gives an app of a project's files the present value of each setting that
+/// they do not name: a count that was set by hand, and its `backup`.
+/// @param found Gets a warning for each.
+void keep_unnamed_keys(json_value& fields, const Spec& present,
+                       findings& found);
+
 /// Gives `release` the apps and rules that its project has now.
 /// @param as_they_run An app that is being upgraded counts with its old
 /// version.

@@ -23,13 +23,6 @@ std::set<std::string> paths_in(const json_value& text) {
   return paths;
 }
 
-/// Empty if the scheduler does not tell; it only adds advice.
-json_array health_of_apps(const deployed_project& project) {
-  auto list = project.cluster.scheduler(project.listing.tenant)
-                .get("/agora/health" + project.group);
-  return list ? (*list)["services"].items() : json_array{};
-}
-
 bool is_inspected(const deployed_project& project, const site_object& app) {
   const auto* old = project.find("app", app.id);
   return old != nullptr && !project.settings.pull
@@ -94,6 +87,21 @@ status choose_rules(deployed_project& project, std::optional<bool> wanted) {
   return {};
 }
 
+json_array health_of_apps(const deployed_project& project) {
+  auto list = project.cluster.scheduler(project.listing.tenant)
+                .get("/agora/health" + project.group);
+  return list ? (*list)["services"].items() : json_array{};
+}
+
+json_value inspection_keys(const deployed_project& project,
+                           const site_object& service, bool pulls) {
+  const json_value docker = json_object{{"forcePullImage", pulls}};
+  return json_object{{"outputs", json_array(1, "VOLUMES")},
+                     {"role", role_of(project, service)},
+                     {"constraints", service.fields["constraints"]},
+                     {"container", json_object{{"docker", docker}}}};
+}
+
 std::set<std::string> inspect_images(deployed_project& project,
                                      const site_objects& wanted) {
   // All start before the first is awaited, so that the pulls overlap.
@@ -102,17 +110,11 @@ std::set<std::string> inspect_images(deployed_project& project,
   for (const auto& one : wanted) {
     if (one.kind != "app" || is_inspected(project, one))
       continue;
-    const json_value docker
-      = json_object{{"forcePullImage", project.settings.pull}};
     const auto& image = one.fields["image"].text();
     apps[image].push_back(one.id);
-    jobs.try_emplace(
-      image, project, one, "volumes",
-      json_object{{"outputs", json_array(1, "VOLUMES")},
-                  {"role", role_of(project, one)},
-                  {"constraints", one.fields["constraints"]},
-                  {"container", json_object{{"docker", docker}}}},
-      false);
+    jobs.try_emplace(image, project, one, "volumes",
+                     inspection_keys(project, one, project.settings.pull),
+                     false);
   }
   std::set<std::string> unknown;
   for (auto& [image, job] : jobs) {

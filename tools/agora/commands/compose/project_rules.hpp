@@ -21,6 +21,14 @@ inline constexpr const char* unknown_image_label = "compose.unknownImage";
 ///          `wanted`, since either choice can lose data.
 status choose_rules(deployed_project& project, std::optional<bool> wanted);
 
+/// The keys of a shim job that has an agent pull and read a service's image.
+/// @param pulls The agent must ask the registry.
+json_value inspection_keys(const deployed_project& project,
+                           const site_object& service, bool pulls);
+
+/// The scheduler's views of the project's apps; empty if it does not tell.
+json_array health_of_apps(const deployed_project& project);
+
 /// Has agents pull the apps' new images, and updates `image_volumes`.
 /// @returns the apps for whose images that has failed, after a warning. An
 /// agent

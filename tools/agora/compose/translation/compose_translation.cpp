@@ -96,7 +96,7 @@ translation translate(model project, const translation_options& options) {
     validate_draft(draft);
     all.out.objects.push_back({draft.is_job ? "job" : "app", draft.id,
                                std::move(draft.fields), options.tenant,
-                               project.place_of(draft.path_of(""))});
+                               project.place_of(draft.path_of("")), true});
   }
   report_other_keys(all);
   return std::move(all.out);

@@ -169,9 +169,12 @@ void add_restarts(service_draft& service) {
 
 void add_instances(service_draft& service) {
   auto count = service.replicas();
+  // An app without `instances` would keep a scale by hand.
+  auto is_named
+    = !service["deploy.replicas"].is_null() || !service["scale"].is_null();
   if (service.is_job && count == 0)
     service.put("suspended", true);
-  else if (count != 1)
+  else if (count != 1 || (is_named && !service.is_job))
     service.put(service.is_job ? "array" : "instances", count);
   if (service.is_job) {
     // A migration on an agent that is cut off may still reach its database.

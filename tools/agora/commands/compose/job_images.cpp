@@ -1,0 +1,108 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/agora/commands/compose/job_images.hpp"
+
+#include "actors/frameworks/definition/definition_values.hpp"
+#include "runtime/contract/built_images.hpp"
+#include "runtime/validation/container_options.hpp"
+#include "tools/agora/commands/compose/project_rules.hpp"
+#include "tools/agora/commands/compose/shim_job.hpp"
+#include "tools/agora/commands/site/site_commands.hpp"
+
+namespace agora::compose {
+
+namespace {
+
+/// Empty for null.
+std::string deployed_image_of(const site_object* job) {
+  return job != nullptr ? job->fields["container"]["docker"]["image"].text()
+                        : "";
+}
+
+bool has_pinnable_tag(const site_object& job) {
+  const auto& image = job.fields["image"].text();
+  const auto& docker = job.fields["container"]["docker"];
+  return job.kind == "job" && has_registry_tag(image) && !is_built_image(image)
+         && service::flag_in(docker["forcePullImage"]) != true;
+}
+
+/// Whether a job stays on its image unless the tag is pulled anew.
+bool keeps_its_image(const site_object& job, const site_object* deployed) {
+  const auto& tag = job.fields["image"].text();
+  auto image = deployed_image_of(deployed);
+  // A digest is a new definition, which would repeat a migration that was
+  // deployed without one.
+  return image.starts_with(tag + "@")
+         || (image == tag && deployed->fields["once"].is_true());
+}
+
+/// By tag. A new job must not run other code than the apps beside it.
+image_digests running_digests(const deployed_project& project) {
+  image_digests digests;
+  for (const auto& app : health_of_apps(project))
+    for (const auto& [tag, digest] : app["imageDigests"].members())
+      digests.emplace(tag, digest.text());
+  for (const auto& job : project.present) {
+    auto image = deployed_image_of(&job);
+    if (auto at = image.find('@');
+        at != std::string::npos && job.kind == "job" && project.owns(job))
+      digests.emplace(image.substr(0, at), image.substr(at + 1));
+  }
+  return digests;
+}
+
+result<std::string> await_digest(shim_job& look_up) {
+  auto run = look_up.await(true);
+  if (!run)
+    return run.error();
+  for (const auto& attempt : (*run)["attempts"].items())
+    if (!attempt["imageDigest"].is_null())
+      return attempt["imageDigest"].text();
+  return fail(errc::not_found, "no agent has reported its digest");
+}
+
+} // namespace
+
+void pin_job_image(site_object& job, const site_object* deployed,
+                   const image_digests& resolved) {
+  if (!has_pinnable_tag(job))
+    return;
+  if (resolved.contains(job.id))
+    job.fields.set("image",
+                   job.fields["image"].text() + "@" + resolved.at(job.id));
+  else if (keeps_its_image(job, deployed))
+    job.fields.set("image", deployed_image_of(deployed));
+}
+
+image_digests resolve_job_images(deployed_project& project,
+                                 const site_objects& wanted) {
+  auto pulls = project.settings.pull;
+  std::map<std::string, std::vector<const site_object*>> jobs_by_tag;
+  for (const auto& job : wanted)
+    if (has_pinnable_tag(job)
+        && (pulls || !keeps_its_image(job, project.find("job", job.id))))
+      jobs_by_tag[job.fields["image"].text()].push_back(&job);
+  auto running
+    = pulls || jobs_by_tag.empty() ? image_digests{} : running_digests(project);
+  // All start before the first is awaited, so that the pulls overlap.
+  std::map<std::string, shim_job> look_ups;
+  for (const auto& [tag, jobs] : jobs_by_tag)
+    if (!running.contains(tag))
+      look_ups.try_emplace(tag, project, *jobs[0], "volumes",
+                           inspection_keys(project, *jobs[0], true), false);
+  image_digests resolved;
+  for (const auto& [tag, jobs] : jobs_by_tag) {
+    auto digest = running.contains(tag) ? running.at(tag)
+                                        : await_digest(look_ups.at(tag));
+    if (digest)
+      for (const auto* job : jobs)
+        resolved[job->id] = *digest;
+    else
+      print_site_messages(
+        "warning: ",
+        {"the digest of " + tag + " is not known: " + text_of(digest.error())});
+  }
+  return resolved;
+}
+
+} // namespace agora::compose
