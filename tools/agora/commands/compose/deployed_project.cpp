@@ -146,12 +146,9 @@ status deployed_project::show(const site_plan& planned) const {
                settings.dry_run);
   if (cluster.tool.json())
     return {};
-  auto changes = planned.changes;
-  if (!settings.dry_run)
-    for (auto& change : changes)
-      change.take("fields");
-  return write_output(changes_view(changes, style_of(cluster.tool))
-                      + changes_summary(changes, planned.unchanged));
+  return write_output(
+    changed_names_view(planned.changes, style_of(cluster.tool))
+    + changes_summary(planned.changes, planned.unchanged));
 }
 
 status deployed_project::apply(site_plan& planned, bool waits) {

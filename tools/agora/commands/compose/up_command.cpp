@@ -8,6 +8,7 @@
 #include "tools/agora/commands/compose/bind_sender.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
+#include "tools/agora/commands/compose/job_images.hpp"
 #include "tools/agora/commands/compose/project_builds.hpp"
 #include "tools/agora/commands/compose/project_release.hpp"
 #include "tools/agora/commands/compose/project_rules.hpp"
@@ -58,6 +59,7 @@ struct project_starter {
   sent_binds uploaded = {};
   /// By the id of an app or a job: what replaces its `image`.
   std::map<std::string, std::string> images = {};
+  image_digests job_digests = {};
   /// The services that must start anew, although their definitions are the
   /// same.
   std::set<std::string> outdated = {};
@@ -142,6 +144,8 @@ struct project_starter {
       keep_unsent_copies(uploaded, *old, service);
     if (images.contains(service.id))
       service.fields.set("image", images.at(service.id));
+    else
+      pin_job_image(service, old, job_digests);
   }
 
   /// Whether a new app mounts a volume of `orphan`, as after a rename. Two
@@ -265,13 +269,17 @@ struct project_starter {
     auto known = project.options.image_volumes;
     if (project.options.docker_rules)
       outdated.merge(stopped_apps(project));
-    if (project.options.docker_rules && !project.settings.dry_run) {
+    if (!project.settings.dry_run) {
       name_images();
-      uninspected = inspect_images(project, site.objects);
+      job_digests = resolve_job_images(project, site.objects);
+      if (project.options.docker_rules)
+        uninspected = inspect_images(project, site.objects);
     }
     project.options.awaits_image_volumes = false;
     if (known == project.options.image_volumes && uninspected.empty())
-      return outdated.empty() && site.builds.empty() ? status{} : renew(plan);
+      return outdated.empty() && site.builds.empty() && job_digests.empty()
+               ? status{}
+               : renew(plan);
     if (auto failed = read_site())
       return failed;
     auto refused = check_volumes_stay(project, site.objects);
