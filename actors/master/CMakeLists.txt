@@ -63,6 +63,7 @@ agora_library(actors/master_decisions
           rotation/rotation_handler.cpp rotation/rotation_planner.cpp
           rotation/rotation_survey.cpp
           security/access_requests.cpp security/credential_requests.cpp
+          security/secret_requests.cpp
           security/backup_target.cpp security/invitation_requests.cpp
           security/policy_requests.cpp security/sso_requests.cpp
           state/agent_book.cpp state/agent_loss_policy.cpp

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(storage/cluster
   SOURCES access/access_table.cpp access/login_rules.cpp
-          access/id_ranges.cpp access/task_policies.cpp
+          access/id_ranges.cpp access/secret_versions.cpp
+          access/task_policies.cpp
           apply/apply_agents.cpp
           apply/apply_children.cpp apply/apply_framework_state.cpp
           apply/apply_frameworks.cpp apply/apply_history.cpp
@@ -21,4 +22,5 @@ agora_library(storage/cluster
           rules/task_rules.cpp apply/apply_recovery.cpp rules/orphan_rules.cpp
           apply/apply_gangs.cpp format/task_loading.cpp network_table.cpp
   DEPENDS agora::proto agora::runtime_base agora::runtime_resources
-          agora::runtime_network agora::runtime_validation agora::storage_store)
+          agora::runtime_contract agora::runtime_network agora::runtime_validation
+          agora::storage_store)

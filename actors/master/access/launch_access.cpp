@@ -6,11 +6,14 @@
 #include "actors/master/access/external_access.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/project_scope.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/validation/container_options.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "runtime/validation/network_options.hpp"
+#include "storage/cluster/access/secret_versions.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 
 #include <algorithm>
@@ -28,22 +31,62 @@ std::string_view secrets_role(std::string_view role) {
   return role.substr(0, role.find(scheduler_role_mark));
 }
 
-/// The role whose secret `name` a task gets.
+/// The record that a task gets for a reference; null if there is none.
 ///
 /// A volume needs a role, so an app that names none moves from "*" to
 /// "services" when it gets one. It must not lose its secrets by that. A
 /// framework that is confined to a role gains nothing.
-std::string_view role_with_secret(const cluster_state& state,
-                                  const framework_record& framework,
-                                  std::string_view role,
-                                  std::string_view name) {
+/// @param task Its id; empty if it only matters whether there is a record.
+const session::AccessRecord* record_for_task(const cluster_state& state,
+                                             const framework_record& framework,
+                                             std::string_view role,
+                                             std::string_view task,
+                                             std::string_view reference) {
+  // A release without a version was made with the plain record, and a rollback
+  // returns to it. Tasks of other projects follow the latest value.
+  const project_scope owner{
+    "/" + std::string{reference.substr(0, reference.find('/'))}};
+  auto is_released
+    = !version_of_secret(reference).empty() || owner.has_task(task);
+  auto find_in = [&](std::string_view holder) {
+    return is_released ? released_secret(state.access(), holder, reference)
+                       : newest_secret(state.access(), holder, reference);
+  };
   role = secrets_role(role);
-  return role == "services" && !framework.lineage
-             && std::ranges::count(roles_of(framework.info), "*") > 0
-             && state.access().find_secret(role, name) == nullptr
-             && state.access().find_secret("*", name) != nullptr
-           ? "*"
-           : role;
+  const auto* own = find_in(role);
+  if (role != "services" || framework.lineage
+      || std::ranges::count(roles_of(framework.info), "*") == 0)
+    return own;
+  // `up` sends its versions to "*".
+  auto is_sent = !version_of_secret(reference).empty()
+                 && state.access().find_secret("*", reference) != nullptr;
+  return own == nullptr || is_sent ? find_in("*") : own;
+}
+
+/// Nothing if one of its secrets is missing, or if it is too large.
+std::optional<std::string> value_for_task(const cluster_state& state,
+                                          const cluster_key& key,
+                                          const task_record& task,
+                                          const v1::Secret& secret) {
+  const auto& role = task.role.text();
+  if (!secret.has_reference())
+    return key.unseal(secret_context(secrets_role(role), ""),
+                      secret.value().data());
+  std::string value;
+  for (const auto& part : parts_of_secret_source(secret.reference().name())) {
+    std::optional<std::string> text;
+    if (!part.is_reference)
+      text = part.text;
+    else if (const auto* record = record_for_task(state, *task.framework, role,
+                                                  *task.id, part.text))
+      text = key.unseal(
+        secret_context(record->secret().role(), record->secret().name()),
+        record->secret().sealed());
+    if (!text || value.size() + text->size() > launch_secrets_bytes)
+      return std::nullopt;
+    value += *text;
+  }
+  return value;
 }
 
 /// Calls `visit(secret, is_variable)` until it fails. `Info` is a task or an
@@ -289,17 +332,15 @@ status launch_screen::screen_secret(v1::Secret& secret,
                 "with it, or use a plain variable");
   auto role = secrets_role(role_);
   if (secret.has_reference()) {
-    auto name = plain_secret_name(secret.reference().name());
-    if (state_.access().find_secret(
-          role_with_secret(state_, framework_, role_, name), name)
-        != nullptr)
-      return {};
-    return fail(errc::not_found,
-                "role " + std::string{role} + " has no secret "
-                  + quoted_excerpt(name)
-                  + (name.starts_with(backup_jobs::secret_prefix)
-                       ? "; see `agora repository add`"
-                       : "; see `agora secret`"));
+    for (const auto& name : references_in(secret.reference().name()))
+      if (record_for_task(state_, framework_, role_, "", name) == nullptr)
+        return fail(errc::not_found,
+                    "role " + std::string{role} + " has no secret "
+                      + quoted_excerpt(secret_of(name))
+                      + (name.starts_with(backup_jobs::secret_prefix)
+                           ? "; see `agora repository add`"
+                           : "; see `agora secret`"));
+    return {};
   }
   const auto& value = secret.value().data();
   if (value.size() > secret_bytes_limit
@@ -418,15 +459,9 @@ secrets_for(const cluster_state& state, const cluster_key& key,
     for (const auto& [name, value] :
          authority->scheduler_variables(*child, *record->id))
       (*secrets.mutable_variables())[name] = value;
-  const auto& owner = *state.find_framework(framework);
   size_t bytes = 0;
   auto resolve = [&](const v1::Secret& secret, bool) {
-    auto name = plain_secret_name(secret.reference().name());
-    auto role = role_with_secret(state, owner, record->role.text(), name);
-    const auto* stored = state.access().find_secret(role, name);
-    auto value = key.unseal(secret_context(role, name),
-                            stored != nullptr ? stored->sealed()
-                                              : secret.value().data());
+    auto value = value_for_task(state, key, *record, secret);
     if (value && (bytes += value->size()) <= launch_secrets_bytes) {
       auto& resolved = *secrets.add_resolved();
       *resolved.mutable_secret() = secret;
@@ -459,13 +494,11 @@ changed_secrets_of(const cluster_state& state, const task_record& task) {
   info.mutable_container()->clear_docker();
   info.mutable_container()->clear_mesos();
   static_cast<void>(for_each_secret(info, [&](const v1::Secret& secret, bool) {
-    auto name = plain_secret_name(secret.reference().name());
-    auto role
-      = role_with_secret(state, *task.framework, task.role.text(), name);
-    const auto* record = state.access().find(
-      access_keys::secrets, std::string{role}.append(" ").append(name));
-    if (record != nullptr && record->at_ns() > task.launched_ns)
-      changed.emplace(name, role);
+    for (const auto& name : references_in(secret.reference().name()))
+      if (const auto* record = record_for_task(
+            state, *task.framework, task.role.text(), *task.id, name);
+          record != nullptr && record->at_ns() > task.launched_ns)
+        changed.emplace(secret_of(name), record->secret().role());
     return status{};
   }));
   return changed;

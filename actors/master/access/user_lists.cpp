@@ -6,6 +6,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/balancer_keys.hpp"
 #include "runtime/resources/named_volumes.hpp"
+#include "storage/cluster/access/secret_versions.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 
 namespace agora {
@@ -16,14 +17,15 @@ result<std::string> read_user_list(const cluster_state& state,
   name = plain_secret_name(name);
   // An app that gets a volume moves to this role, and keeps its secrets.
   if (role == default_volume_role && tenant_of(state, role).empty()
-      && state.access().find_secret(role, name) == nullptr)
+      && newest_secret(state.access(), role, name) == nullptr)
     role = "*";
-  const auto* stored = state.access().find_secret(role, name);
+  const auto* stored = newest_secret(state.access(), role, name);
   if (stored == nullptr || key == nullptr)
     return fail(errc::not_found, "role " + role + " has no secret "
                                    + quoted_excerpt(name)
                                    + "; see `agora secret set`");
-  auto value = key->unseal(secret_context(role, name), stored->sealed());
+  auto value = key->unseal(secret_context(role, stored->secret().name()),
+                           stored->secret().sealed());
   auto users = parse_user_list(value ? *value : "");
   if (!users)
     return fail(errc::invalid_argument,

@@ -172,6 +172,7 @@ bool restrict_to_project(const project_scope& project,
     case ToolResponse::kMasters:
     case ToolResponse::kTasks:
     case ToolResponse::kAccess:
+    case ToolResponse::kSecretComparison:
     case ToolResponse::kHistory:
     case ToolResponse::kNetwork:
     case ToolResponse::kExternalVolumes:

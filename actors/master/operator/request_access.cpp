@@ -170,6 +170,7 @@ struct response_filter {
       case ToolResponse::kNotifications:
       case ToolResponse::kFrameworkState:
       case ToolResponse::kAccess:
+      case ToolResponse::kSecretComparison:
       case ToolResponse::kRetained:
       case ToolResponse::kTransfers:
       case ToolResponse::kToken:

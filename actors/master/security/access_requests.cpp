@@ -2,18 +2,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/access/certificate_rules.hpp"
 #include "actors/master/access/cluster_authority.hpp"
-#include "actors/master/access/launch_access.hpp"
 #include "actors/master/rotation/rotation_handler.hpp"
 #include "actors/master/security/backup_target.hpp"
 #include "actors/master/security/security_requests.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/contract/guarded_changes.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/project_access.hpp"
 #include "runtime/security/sso_rules.hpp"
 #include "storage/cluster/access/channel_role.hpp"
+#include "storage/cluster/access/secret_versions.hpp"
 
 namespace agora {
 
@@ -47,21 +48,6 @@ status check_not_of_node(const Principal& holder) {
       + "` stops working without it. If it has leaked or its machine "
         "is gone, use `agora token revoke --force`; repeating `agorad "
         "init` or `join` on that machine then makes a new one");
-}
-
-/// For a request that replaces or removes the stored secret `name`.
-/// @param asked The name in the request, with its mark.
-status check_may_lose(const std::string& name, std::string_view asked) {
-  if (name.starts_with(backup_jobs::secret_prefix)
-      && !asked.starts_with(forced_mark))
-    return fail(errc::conflict,
-                "the secret " + name
-                  + " is a repository of backups, and the cluster may have the "
-                    "only copy of its password; use `agora repository add "
-                    "--replace` or `agora repository remove`");
-  if (asked.starts_with(only_new_mark))
-    return fail(errc::conflict, "the secret " + name + " exists already");
-  return {};
 }
 
 } // namespace
@@ -240,39 +226,6 @@ status check_token(const operator_call& call) {
   return {};
 }
 
-status set_secret(const operator_call& call) {
-  const auto& settings = call.context.settings;
-  if (auto bad = call.check_secure(); bad && !settings.secrets_key)
-    return bad;
-  const auto& key
-    = settings.authority ? settings.authority->key() : *settings.secrets_key;
-  const auto& wanted = call.request.set_secret();
-  const std::string name{plain_secret_name(without_mark(wanted.name()))};
-  auto bad = check_role_path(wanted.role());
-  if (!is_token(name, "._-/", 255))
-    bad = bad_request("a secret's name has up to 255 letters, digits and ._-/");
-  if (wanted.value().size() > secret_bytes_limit)
-    bad = fail(errc::too_large, "a secret has at most 64 KiB");
-  cluster::AccessChanged change;
-  auto& secret
-    = *(wanted.has_value() ? change.add_put() : change.mutable_erase())
-         ->mutable_secret();
-  secret.set_role(wanted.role());
-  secret.set_name(name);
-  if (wanted.has_value() && !bad)
-    secret.set_sealed(
-      key.seal(secret_context(wanted.role(), name), wanted.value()));
-  const auto* stored
-    = call.context.state.access().find_secret(wanted.role(), name);
-  // A script that sets the same value again must not make its apps look
-  // outdated.
-  if (stored != nullptr && stored->sealed() == secret.sealed())
-    change.clear_put();
-  else if (stored != nullptr && !bad)
-    bad = check_may_lose(name, wanted.name());
-  return bad ? bad : propose_access(call, std::move(change));
-}
-
 status append_audit(const operator_call& call) {
   constexpr int records_limit = 1'024;
   if (auto bad = call.check_secure())
@@ -336,11 +289,17 @@ status list_access(const operator_call& call) {
     // get_credentials lists certificates.
     if (record.token().principal().level() == Principal::MASTER)
       continue;
+    // A secret is listed once, however many versions it has.
+    const std::string secret{secret_of(record.secret().name())};
+    if (record.has_secret() && newest_secret(access, role, secret) != &record)
+      continue;
     auto& shown = *out.add_records() = record;
     if (shown.has_token())
       shown.mutable_token()->clear_hash();
-    if (shown.has_secret())
+    if (shown.has_secret()) {
+      shown.mutable_secret()->set_name(secret);
       shown.mutable_secret()->clear_sealed();
+    }
     if ((bytes += shown.ByteSizeLong())
         > call.context.settings.query_bytes_limit) {
       out.set_next(key);

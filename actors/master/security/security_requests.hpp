@@ -8,13 +8,16 @@ namespace agora {
 
 // Operators' requests about access; see operator_call.
 
-// Tokens, secrets and the audit log: access_requests.cpp.
+// Tokens, listings and the audit log: access_requests.cpp.
 status create_token(const operator_call& call);
 status revoke_credential(const operator_call& call);
 status check_token(const operator_call& call);
-status set_secret(const operator_call& call);
 status append_audit(const operator_call& call);
 status list_access(const operator_call& call);
+
+// Secrets: secret_requests.cpp.
+status set_secret(const operator_call& call);
+status compare_secrets(const operator_call& call);
 
 // Credentials that create_token has not made: credential_requests.cpp.
 status get_credentials(const operator_call& call);

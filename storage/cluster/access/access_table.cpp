@@ -6,6 +6,7 @@
 #include "runtime/resources/role_name.hpp"
 #include "storage/cluster/access/channel_role.hpp"
 #include "storage/cluster/access/login_rules.hpp"
+#include "storage/cluster/access/secret_versions.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 
 #include <algorithm>
@@ -100,7 +101,10 @@ const session::Rotation& access_table::rotation() const {
 
 status access_table::check(const cluster::AccessChanged& change) const {
   if (auto [prefix, name] = prefix_and_name(change.erase());
-      change.has_erase() && find(prefix, name) == nullptr)
+      change.has_erase() && find(prefix, name) == nullptr
+      && newest_secret(*this, change.erase().secret().role(),
+                       change.erase().secret().name())
+           == nullptr)
     return fail(errc::not_found, "there is no " + quoted_excerpt(name));
   for (const auto& record : change.put()) {
     auto [prefix, name] = prefix_and_name(record);
@@ -114,22 +118,13 @@ status access_table::check(const cluster::AccessChanged& change) const {
     if (exists || record.has_audit())
       continue;
     auto limit = record.has_revoked() ? revoked_limit : records_limit;
-    const auto& role = record.secret().role();
-    auto is_of_tenant
-      = [top = role.substr(0, role.find('/'))](const auto& entry) {
-          return is_within_role(entry.second.secret().role(), top);
-        };
     if (std::cmp_greater_equal(std::ranges::distance(range(prefix)), limit))
       return fail(errc::limit_reached, "the cluster has "
                                          + std::to_string(limit)
                                          + " of these, which is the limit");
-    if (record.has_secret()
-        && std::cmp_greater_equal(
-          std::ranges::count_if(range(prefix), is_of_tenant),
-          tenant_secrets_limit))
-      return fail(errc::limit_reached, "a top-level role has at most "
-                                         + std::to_string(tenant_secrets_limit)
-                                         + " secrets");
+    if (record.has_secret())
+      if (auto full = check_room_for_secret(*this, record.secret()))
+        return full;
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "storage/cluster/access/login_rules.hpp"
+#include "storage/cluster/access/secret_versions.hpp"
 #include "storage/cluster/access/task_policies.hpp"
 #include "storage/cluster/format/digest_chain.hpp"
 #include "storage/cluster/format/record_codec.hpp"
@@ -234,6 +235,9 @@ status cluster_applier::on(const cluster::AccessChanged& what) {
     return on(resolve_change(state_.access_, what.change_policy()));
   if (auto err = state_.access_.check(what))
     return err;
+  erase_secret_versions(state_.access_, what.erase(), changes_);
+  for (const auto& record : what.put())
+    erase_secret_versions(state_.access_, record, changes_);
   if (what.has_erase())
     state_.access_.erase(what.erase(), changes_);
   for (const auto& secret : what.reseal())

@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/external_volumes.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/security/private_values.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 
@@ -101,8 +102,9 @@ void add_used_secrets(const App& app, std::set<std::string>& names) {
       names.insert(name.substr(name.starts_with('/') ? 1 : 0));
   }
   for (const auto& entry : app.secrets())
-    if (const auto& name = entry.second.source(); keys.contains(entry.first))
-      names.insert(name.substr(name.starts_with('/') ? 1 : 0));
+    if (keys.contains(entry.first))
+      for (const auto& reference : references_in(entry.second.source()))
+        names.emplace(secret_of(reference));
 }
 
 } // namespace agora::service

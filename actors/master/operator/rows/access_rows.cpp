@@ -57,6 +57,15 @@ status own_secret(const access_check& check) {
                            && project.has_secret(without_mark(secret.name())));
 }
 
+status own_compared_secrets(const access_check& check) {
+  const auto& asked = check.request.compare_secrets();
+  auto project = project_of(check.who);
+  auto is_own = project.has_role(asked.role()) && !asked.values().empty();
+  for (const auto& entry : asked.values())
+    is_own = is_own && project.has_secret(entry.first);
+  return check.for_project(is_own);
+}
+
 } // namespace
 
 std::vector<operator_row> access_rows() {
@@ -128,6 +137,10 @@ std::vector<operator_row> access_rows() {
        {.line = "DELETE secrets/{name}", .name = "removeSecret",
         .summary = "Removes a secret", .takes = "name role",
         .switches = "force"}}},
+    {.name = "compare_secrets", .kind = kind::read,
+     .needs = permission::operate, .handler = &compare_secrets,
+     .subject = &role_in<&ToolRequest::compare_secrets>,
+     .for_project = &own_compared_secrets, .is_internal = true},
     {.name = "get_policies", .kind = kind::read, .needs = permission::view,
      .handler = &list_access, .subject = &role_in<&ToolRequest::get_policies>,
      .authorize = &default_to_own_role<&ToolRequest::mutable_get_policies>,

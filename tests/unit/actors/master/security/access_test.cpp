@@ -90,7 +90,7 @@ TEST(OperatorAccess, EachLevelHasTheseRequestsAndNoOthers) {
     allowed_to(Principal::OPERATOR, "victim"),
     listings_and({"append_audit", "get_audit", "get_policies", "get_secrets",
                   "get_retained", "purge_retained", "issue_certificate",
-                  "set_secret", "set_notifications"}));
+                  "set_secret", "compare_secrets", "set_notifications"}));
   EXPECT_EQ(allowed_to(Principal::METRICS),
             (request_names{"accept_invitation", "check_token", "get_metrics"}));
   EXPECT_EQ(allowed_to(Principal::AGENT),
