@@ -204,12 +204,15 @@ routes:
 
   projects:
     GET /agora/projects: {name: listProjects, does: Lists each project's latest release, 200: {keys: {projects: [Release]}}}
-    GET /agora/projects/{project}/releases: {name: listReleases, does: "Lists a project's releases, newest first", 200: {keys: {releases: [Release]}}}
+    GET /agora/projects/{project}/releases: {name: listReleases, does: "Lists a project's releases, newest first", 200: {keys: {releases: [Release], secrets: [text]}}}
     DELETE /agora/projects/{project}/releases: {name: forgetReleases, does: Forgets a project's releases, takes: [dryRun], 200: object}
     GET /agora/projects/{project}/releases/{release}: {name: getRelease, does: "Shows a release, and what runs now", 200: Release}
     POST /agora/projects/{project}/rollback: {name: rollBackProject, does: Returns all apps and jobs to an earlier release, takes: [releaseTo, dryRun], 200: Release}
-    GET /agora/projects/{project}/variables: {name: getVariables, does: Gives the variables of a project's Compose files, needs: operate, 200: {keys: {variables: {map: text}}}}
-    PATCH /agora/projects/{project}/variables: {name: setVariables, does: "Sets variables, or removes those that are null", takes: [dryRun], body: {map: {type: string, nullable: true}}, 200: object}
+    GET /agora/projects/{project}/variables: {name: getVariables, does: Gives the variables of a project's Compose files, needs: operate, 200: {keys: {variables: {map: text}, secrets: [text], shares: {map: [text]}}}}
+    PATCH /agora/projects/{project}/variables: {name: setVariables, does: "Sets variables, or removes those that are null", takes: [dryRun], body: object, 200: object}
+    PATCH /agora/projects/{project}/shares: {name: setShares, does: Says which other projects may name each secret, takes: [dryRun], body: {map: [text]}, 200: object}
+    GET /agora/projects/{project}/source: {name: getSource, does: Gives the Compose files that the latest release keeps, needs: operate, 200: {keys: {release: count, commit: text, source: object, jobs: {map: object}}}}
+    PUT /agora/projects/{project}/source: {name: setSource, does: Replaces them by files that give the same definitions, takes: [dryRun], body: {keys: {release: count, source: object}, required: [release, source]}, 200: object}
     GET /agora/console/{id}: {name: getConsole, does: Gives the definition of a job that idles in a container like the app's, needs: operate, 200: object}
 
   owners:

@@ -357,6 +357,8 @@ void release_handler::give_up(ReleaseRecord release, const std::string& why,
     findings found;
     auto plan = plan_rollback(*last_success(list), list, context_.table, found);
     plan.release.set_author(release.author());
+    plan.release.set_source(last_success(list)->source());
+    plan.release.set_asked_at(release.asked_at());
     if (release.has_caller() && !plan.release.has_caller())
       plan.release.set_caller(release.caller());
     if (auto denied = check_rights(plan, agora::project_of(caller_of(release))))

@@ -45,6 +45,12 @@ public:
   /// @returns 0 if `found` has errors afterwards.
   uint32_t roll_back(rollback_plan plan, findings& found);
 
+  /// For files that have changed, but give the same definitions.
+  void replace_source(ReleaseRecord release, std::string source) {
+    release.set_source(std::move(source));
+    table_.save(std::move(release));
+  }
+
   void forget(const std::string& group);
 
   /// Sees each service that has changed.

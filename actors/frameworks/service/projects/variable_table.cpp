@@ -4,6 +4,15 @@
 
 namespace agora::service {
 
+namespace {
+
+bool has_no_settings(const VariablesRecord& record) {
+  return record.values().empty() && record.secrets().empty()
+         && record.shares().empty();
+}
+
+} // namespace
+
 status variable_table::load(const std::string& value) {
   VariablesRecord record;
   if (!record.ParseFromString(value))
@@ -35,7 +44,7 @@ status variable_table::check_room(const VariablesRecord& record) const {
 void variable_table::put(VariablesRecord record) {
   if (auto old = records_.extract(record.group()))
     bytes_ -= old.mapped().ByteSizeLong();
-  if (record.values().empty())
+  if (has_no_settings(record))
     return;
   bytes_ += record.ByteSizeLong();
   auto group = record.group();
@@ -44,7 +53,7 @@ void variable_table::put(VariablesRecord record) {
 
 void variable_table::save(VariablesRecord record) {
   commits_.write(std::string{prefix} + record.group().substr(1),
-                 record.values().empty()
+                 has_no_settings(record)
                    ? std::nullopt
                    : std::optional{record.SerializeAsString()});
   put(std::move(record));

@@ -100,6 +100,8 @@ json_value balancer_view(const api_call& call, const std::string& name,
     {"outputs", to_json_array(one.outputs, [](const auto& output) {
        json_value view
          = json_object{{"kind", output.kind()}, {"error", output.error()}};
+       if (output.has_http_port())
+         view.set("httpPort", output.http_port());
        if (output.has_https_port())
          view.set("httpsPort", output.https_port());
        return view;

@@ -5,10 +5,14 @@
 #include "actors/frameworks/job/model/job_id.hpp"
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/release_views.hpp"
+#include "actors/frameworks/service/api/site_change.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/http/request_authentication.hpp"
+
+#include <algorithm>
 
 namespace agora::service {
 
@@ -24,13 +28,6 @@ const ReleaseRecord* find_release(const api_call& call,
   const auto& list = releases_in(call);
   return read_decimal(text, number) && list.contains(number) ? &list.at(number)
                                                              : nullptr;
-}
-
-void require_project(const std::string& group, findings& found) {
-  constexpr size_t name_bytes = 200;
-  found.require(is_token(group.substr(1), "-.", name_bytes)
-                  && resolve_id(group) == group,
-                "/project", "must be the name of a top-level group");
 }
 
 /// The job scheduler holds a release to the rights of whoever asked for it.
@@ -79,7 +76,8 @@ ReleaseRecord read_release(api_call& call, ReleaseRecord& before) {
   for (const auto& [key, value] : asked.members())
     found.require(std::ranges::count(
                     split_words("project after commit message jobs presentJobs "
-                                "isUnchanged rollbackAfterSeconds"),
+                                "isUnchanged rollbackAfterSeconds source "
+                                "reusesSource ageSeconds yields"),
                     key)
                     > 0,
                   "/release/" + key, "is unknown");
@@ -104,6 +102,19 @@ ReleaseRecord read_release(api_call& call, ReleaseRecord& before) {
                        "must be above 0, and at most 30 days"))
     release.set_deadline(call.now()
                          + static_cast<timestamp>(after.number() * 1000));
+  constexpr double longest_age = 86'400;
+  release.set_asked_at(
+    call.now()
+    - static_cast<timestamp>(
+      std::clamp(asked["ageSeconds"].number(), 0.0, longest_age) * 1000));
+  if (!asked["source"].is_null())
+    release.set_source(to_json(asked["source"]));
+  // A project's token has stored those files and jobs, and nobody has read them
+  // since. They must not gain the rights of whoever changes a variable.
+  if (const auto* latest = latest_release(call.view.releases.table().of(group));
+      asked["reusesSource"].is_true() && latest != nullptr
+      && agora::project_of(caller_of(*latest)))
+    release.set_caller(latest->caller());
   sign_release(release, call);
   if (release.has_caller())
     before.set_caller(release.caller());
@@ -120,7 +131,48 @@ bool is_unreleased(const ReleaseRecord& present, const release_list& list) {
          && !has_same_apps(present, *latest);
 }
 
+/// The project's own secrets that its releases name, the latest release's
+/// first. `up` takes the present versions from it, and removes the others.
+json_array secrets_of_releases(const release_list& list) {
+  json_array references;
+  std::set<std::string> seen;
+  for (auto at = list.rbegin(); at != list.rend(); ++at) {
+    const auto& release = at->second;
+    auto add = [&](const std::string& source) {
+      if (source.starts_with(release.group().substr(1) + "/")
+          && source.find(secret_template_mark) == std::string::npos
+          && seen.insert(source).second)
+        references.emplace_back(source);
+    };
+    for (const auto& app : release.apps())
+      for (const auto& secret : app.second.app().secrets())
+        add(secret.second.source());
+    for (const auto& job : release.jobs())
+      if (auto fields = parse_json(job.second.fields()))
+        for (const auto& secret : (*fields)["secrets"].members())
+          add(secret.second["source"].text());
+  }
+  return references;
+}
+
+/// Holds the apps of a request to the rights that read_release has chosen.
+status check_reused_source(const api_call& call, const ReleaseRecord& release) {
+  if (!call.body["release"]["reusesSource"].is_true())
+    return {};
+  rollback_plan plan;
+  plan.change = read_site_change(call.body, call.table(), false).definitions;
+  return check_project_rollback(agora::project_of(caller_of(release)),
+                                call.table(), plan);
+}
+
 } // namespace
+
+void require_project(const std::string& group, findings& found) {
+  constexpr size_t name_bytes = 200;
+  found.require(is_token(group.substr(1), "-.", name_bytes)
+                  && resolve_id(group) == group,
+                "/project", "must be the name of a top-level group");
+}
 
 http_response list_projects(api_call& call) {
   list_response out{"projects"};
@@ -136,7 +188,7 @@ http_response list_releases(api_call& call) {
   const auto& list = releases_in(call);
   for (auto at = list.rbegin(); at != list.rend(); ++at)
     out.add(release_summary(call.view, at->second));
-  return out.finish();
+  return out.finish({{"secrets", secrets_of_releases(list)}});
 }
 
 http_response get_release(api_call& call) {
@@ -172,6 +224,8 @@ http_response roll_back_project(api_call& call) {
              ? json_response(release_details(call.view, *to))
              : call.invalid();
   }
+  plan.release.set_source(to->source());
+  plan.release.set_asked_at(call.now());
   sign_release(plan.release, call);
   auto begun = call.commands.releases().roll_back(std::move(plan), call.found);
   return begun == 0 ? call.invalid()
@@ -185,44 +239,6 @@ http_response forget_project(api_call& call) {
   return json_response(json_object{});
 }
 
-http_response get_variables(api_call& call) {
-  auto stored = call.view.variables.of(call.id());
-  const std::map<std::string, std::string> sorted{stored.values().begin(),
-                                                  stored.values().end()};
-  return json_response(
-    json_object{{"variables", json_object{sorted.begin(), sorted.end()}}});
-}
-
-http_response set_variables(api_call& call) {
-  constexpr size_t name_bytes = 255;
-  auto& found = call.found;
-  require_project(call.id(), found);
-  // YAML has no types, so it could not tell null from text.
-  auto changes = parse_json(call.request.body);
-  if (!changes || !changes->is<json_object>())
-    return message_response(400, "Send a JSON object of names and values");
-  auto record = call.view.variables.of(call.id());
-  for (const auto& [name, value] : changes->members()) {
-    found.require(is_token(name, "_.-", name_bytes), "/",
-                  quoted_excerpt(name) + " is no name of a variable");
-    found.require(value.is_null()
-                    || (value.is<std::string>() && is_utf8(value.text())
-                        && value.text().find('\0') == std::string::npos),
-                  "/", "a value is text, or null to remove it");
-    if (value.is_null())
-      record.mutable_values()->erase(name);
-    else
-      (*record.mutable_values())[name] = value.text();
-  }
-  if (!found.errors.empty())
-    return call.invalid();
-  if (auto bad = call.view.variables.check_room(record))
-    return message_response(413, text_of(bad));
-  if (!call.dry_run())
-    call.commands.set_variables(std::move(record));
-  return json_response(json_object{});
-}
-
 http_response release_site(api_call& call,
                            const std::function<http_response(size_t)>& apply) {
   const auto& asked = call.body["release"];
@@ -232,6 +248,8 @@ http_response release_site(api_call& call,
     return access_response(outside_of(project));
   if (!call.found.errors.empty())
     return call.invalid();
+  if (auto denied = check_reused_source(call, release))
+    return access_response(denied);
   auto& releases = call.commands.releases();
   const auto& list = releases.table().of(release.group());
   // The request has only what differs from the state that its client has seen.
@@ -239,6 +257,14 @@ http_response release_site(api_call& call,
       asked["after"].number() != last)
     return message_response(409, "Release " + std::to_string(last)
                                    + " has begun meanwhile");
+  // Otherwise the pipeline with the longer build would win, whatever its
+  // commit.
+  if (asked["yields"].is_true() && !list.empty()
+      && latest_release(list)->asked_at() > release.asked_at())
+    return message_response(
+      409, "Release " + std::to_string(list.rbegin()->first)
+             + " was started later than this one, and may have newer sources; "
+               "to replace it, run `up` again");
   if (before.ByteSizeLong() + call.request.body.size() > release_bytes_limit)
     return message_response(413,
                             "A release's request and the project's present "
