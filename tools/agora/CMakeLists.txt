@@ -119,6 +119,8 @@ agora_library(tools/agora_commands
           client/planning_client.cpp commands/container/console_command.cpp
           commands/compose/release_client.cpp commands/compose/project_release.cpp
           commands/compose/project_commands.cpp commands/compose/project_source.cpp
+          commands/compose/project_secrets.cpp commands/compose/settings_commands.cpp
+          commands/compose/settings_release.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report

@@ -5,6 +5,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/changed_secrets.hpp"
+#include "runtime/contract/project_scope.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/commands/app/deployment_watch.hpp"
@@ -66,9 +67,16 @@ result<session::TaskList> users_of_secret(access_call& call,
   if (!list)
     return list;
   auto name = call.with.name.substr(call.with.name.starts_with('/') ? 1 : 0);
+  // The masters set a project's secret in both of the root's roles.
+  const project_scope root{"/"};
+  auto is_meant = [&](const std::string& holder) {
+    return holder == role
+           || (name.find('/') != std::string::npos && root.has_role(holder)
+               && root.has_role(role));
+  };
   for (auto& task : *list->mutable_tasks())
     if (auto found = task.changed_secrets().find(name);
-        found == task.changed_secrets().end() || found->second != role)
+        found == task.changed_secrets().end() || !is_meant(found->second))
       task.clear_changed_secrets();
   return list;
 }
@@ -117,15 +125,19 @@ void set_terminal_echo(bool is_on) {
   ::tcsetattr(STDIN_FILENO, TCSANOW, &mode);
 }
 
+void hide_typing() {
+  // Not every shell turns the echo on again after Ctrl-C.
+  std::signal(SIGINT, [](int number) {
+    set_terminal_echo(true);
+    ::_exit(128 + number);
+  });
+  set_terminal_echo(false);
+}
+
 std::string read_secret_value() {
   auto is_typed = ::isatty(STDIN_FILENO) != 0;
   if (is_typed) {
-    // Not every shell turns the echo on again after Ctrl-C.
-    std::signal(SIGINT, [](int number) {
-      set_terminal_echo(true);
-      ::_exit(128 + number);
-    });
-    set_terminal_echo(false);
+    hide_typing();
     std::cerr << "Type the value, then Ctrl-D twice. It is not shown, and "
                  "Enter would be part of it.\n";
   }
@@ -198,6 +210,36 @@ result<std::string> role_of_secret(access_call& call) {
   if (!who)
     return who.error();
   return who->role().empty() ? "*" : who->role();
+}
+
+status rotate_secret(access_call& call, const std::string& name,
+                     const std::string& value) {
+  auto role = role_of_secret(call);
+  if (!role)
+    return role.error();
+  session::ToolRequest request;
+  auto& secret = *request.mutable_set_secret();
+  secret.set_role(*role);
+  secret.set_name(name);
+  secret.set_value(value);
+  auto answer = call.cluster.ask(std::move(request));
+  return answer ? status{} : answer.error();
+}
+
+std::string read_secret_line(const std::string& name) {
+  std::string value;
+  if (::isatty(STDIN_FILENO) == 0) {
+    value = read_secret_value();
+    if (!value.empty() && value.find('\n') == value.size() - 1)
+      value.pop_back();
+    return std::ferror(stdin) == 0 ? value : "";
+  }
+  hide_typing();
+  std::cerr << name << " (not shown): ";
+  std::getline(std::cin, value);
+  set_terminal_echo(true);
+  std::cerr << "\n";
+  return value;
 }
 
 void add_secret_commands(command& line, const tool_settings& tool,

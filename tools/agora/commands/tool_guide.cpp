@@ -57,7 +57,10 @@ project rollback shop --wait
 project list
 project remove staging --dry-run
 project set shop TAG=2 DB_PASSWORD
+project set shop --file production.env --secret STRIPE_KEY
+project set shop CHECKOUT=off --release --wait
 project unset shop TAG
+project share shop db/password reports
 project variables shop --show-values
 tasks --app /shop --all
 logs /shop -f --since 10m --grep timeout

@@ -4,7 +4,8 @@
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/release_client.hpp"
-#include "tools/agora/commands/run_commands.hpp"
+#include "tools/agora/commands/compose/settings_commands.hpp"
+#include "tools/agora/commands/compose/settings_release.hpp"
 #include "tools/agora/compose/translation/compose_translation.hpp"
 #include "tools/agora/output/table.hpp"
 
@@ -15,8 +16,6 @@ namespace {
 struct project_arguments {
   std::string name;
   uint32_t number = 0;
-  std::vector<std::string> words;
-  bool shows_values = false;
 };
 
 std::string short_commit(const std::string& commit) {
@@ -105,6 +104,8 @@ tool_exit roll_back_project(const tool_settings& tool, const app_settings& app,
   if (app.wait && (*release)["state"].text() != "SUCCEEDED")
     return report(releases.explain_failure(*release, {}, app.wait_timeout));
   std::fputs(unreturned_view(*release).c_str(), stderr);
+  if (!app.dry_run)
+    warn_of_unreleased_variables(releases);
   if (tool.json())
     return print_json(*release);
   auto name = "/" + printable((*release)["project"].text());
@@ -115,41 +116,6 @@ tool_exit roll_back_project(const tool_settings& tool, const app_settings& app,
                     + " release " + to_json((*release)["restores"])
                     + ", as release " + number
                     + (app.wait ? "\n" : "; --wait follows it\n"));
-}
-
-tool_exit show_variables(const tool_settings& tool, release_client project,
-                         bool shows_values) {
-  auto answer = project.variables();
-  if (!answer)
-    return report(answer.error());
-  std::string text;
-  json_object shown;
-  for (const auto& [name, value] : (*answer)["variables"].members()) {
-    text += printable(name + (shows_values ? "=" + value.text() : "")) + "\n";
-    shown.emplace_back(name, shows_values ? value : json_value{});
-  }
-  return tool.json() ? print_json(json_object{{"variables", std::move(shown)}})
-                     : print_text(text);
-}
-
-tool_exit change_variables(release_client project,
-                           const std::vector<std::string>& words, bool sets) {
-  json_value changes = json_object{};
-  auto given = environment_of(sets ? words : std::vector<std::string>{});
-  if (!given || words.empty())
-    return report(given ? fail(errc::invalid_config,
-                               "name the project, and then a variable")
-                        : given.error());
-  for (const auto& [name, value] : *given)
-    changes.set(name, value);
-  for (const auto& name : sets ? std::vector<std::string>{} : words)
-    changes.set(name, json_value{});
-  if (auto failed = project.set_variables(changes))
-    return report(failed);
-  std::fputs("the next `up` uses that for ${NAME} and `env_file: .env` in its "
-             "Compose file\n",
-             stderr);
-  return tool_exit::ok;
 }
 
 } // namespace
@@ -163,7 +129,7 @@ void add_project_commands(command& line, const tool_settings& tool,
                           group_of(name.substr(name.starts_with('/') ? 1 : 0))};
   };
   auto& project
-    = line.subcommand("project", "Manages the releases and variables of `up`.");
+    = line.subcommand("project", "Manages the releases and settings of `up`.");
   project.subcommand("list", "Lists each project's latest release.")
     .on_run([&tool, &app] {
       auto all = services_client{tool, app.services}.get("/agora/projects");
@@ -192,27 +158,7 @@ void add_project_commands(command& line, const tool_settings& tool,
       roll_back_project(tool, app, client(), with->number));
   });
   add_remove_command(project, tool, app);
-  auto& names = project.subcommand(
-    "variables", "Lists the variables that the cluster keeps for a project.");
-  names.flags_only();
-  names.argument("PROJECT", with->name, "its name");
-  names.flag("--show-values", with->shows_values, "print the values too");
-  names.on_run([&tool, with, client] {
-    return static_cast<int>(show_variables(tool, client(), with->shows_values));
-  });
-  for (auto sets : {true, false}) {
-    auto& change = project.subcommand(
-      sets ? "set" : "unset",
-      sets ? "Stores variables for a project's Compose files."
-           : "Removes stored variables.");
-    change.argument("PROJECT", with->name, "its name");
-    change.repeated("VARIABLE", with->words, "...",
-                    sets ? "NAME=VALUE; NAME alone takes the shell's value"
-                         : "a name");
-    change.on_run([with, client, sets] {
-      return static_cast<int>(change_variables(client(), with->words, sets));
-    });
-  }
+  add_settings_commands(project, tool, app);
 }
 
 } // namespace agora::compose

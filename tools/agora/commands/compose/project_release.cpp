@@ -3,6 +3,7 @@
 #include "tools/agora/commands/compose/project_release.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_applier.hpp"
@@ -17,7 +18,12 @@ namespace {
 
 using release_clock = std::chrono::steady_clock;
 
-/// Empty without git, or outside of a repository.
+bool is_batch_of_jobs(const site_batch& batch) {
+  return batch.edits.front().kind == "job";
+}
+
+} // namespace
+
 std::string ask_git(const std::string& directory,
                     std::initializer_list<const char*> words) {
   if (directory.empty())
@@ -31,12 +37,6 @@ std::string ask_git(const std::string& directory,
   return said ? std::string{trim_blanks(*said)} : "";
 }
 
-bool is_batch_of_jobs(const site_batch& batch) {
-  return batch.edits.front().kind == "job";
-}
-
-} // namespace
-
 release_client project_release::client() const {
   return {project_.cluster.scheduler(project_.cluster.tool.tenant),
           project_.group};
@@ -48,7 +48,48 @@ status project_release::load() {
     return all.error();
   if (const auto& list = (*all)["releases"].items(); !list.empty())
     latest_ = list.front();
+  secrets_ = (*all)["secrets"];
+  // If there is none, the search for its images says so.
+  if (!flags_.images_from.empty())
+    if (auto last = release_client{project_.cluster.scheduler(
+                                     project_.cluster.tool.tenant),
+                                   group_of(flags_.images_from)}
+                      .last_success())
+      promoted_ = std::move(*last);
   return {};
+}
+
+/// Null if the scheduler cannot keep it.
+json_value project_release::source() const {
+  constexpr size_t source_bytes_limit = size_t{256} << 10;
+  return secrets_.is_null()
+             || to_json(origin_.source).size() > source_bytes_limit
+           ? json_value{}
+           : origin_.source;
+}
+
+void project_release::add_origin(json_value& request) const {
+  auto commit = flags_.commit.value_or(promoted_["commit"].text());
+  auto message = flags_.message;
+  if (!flags_.commit && !promoted_.is_null() && message.empty())
+    message = promoted_["message"].text();
+  if (!flags_.commit && promoted_.is_null()) {
+    commit = ask_git(origin_.directory, {"describe", "--always", "--dirty",
+                                         "--abbrev=40", "--exclude=*"});
+    if (message.empty() && !commit.empty())
+      message = ask_git(origin_.directory,
+                        {"log", "-1", "--no-show-signature", "--format=%s"});
+  }
+  request.set("commit", commit).set("message", message);
+  static_assert(this_release == 25, "only 0.24 refuses the keys below");
+  if (secrets_.is_null())
+    return;
+  const std::chrono::duration<double> age
+    = release_clock::now() - origin_.read_at;
+  request.set("source", source())
+    .set("reusesSource", origin_.reuses_source)
+    .set("ageSeconds", age.count())
+    .set("yields", origin_.yields);
 }
 
 status project_release::check_fits(const site_plan& plan,
@@ -81,22 +122,13 @@ json_value project_release::request_for(const site_plan& plan,
     if (one.kind == "job" && project_.owns(one)
         && !shim_job::is_leftover(project_, one))
       present.push_back(one);
-  auto commit = flags_.commit
-                  ? *flags_.commit
-                  : ask_git(directory_, {"describe", "--always", "--dirty",
-                                         "--abbrev=40", "--exclude=*"});
-  auto message = flags_.message.empty() && !flags_.commit && !commit.empty()
-                   ? ask_git(directory_, {"log", "-1", "--no-show-signature",
-                                          "--format=%s"})
-                   : flags_.message;
   json_value request
     = json_object{{"project", project_.group.substr(1)},
                   {"after", latest_["number"].number()},
-                  {"commit", commit},
-                  {"message", message},
                   {"isUnchanged", plan.changes.empty()},
                   {"jobs", site_request("", jobs)["objects"]},
                   {"presentJobs", site_request("", present)["objects"]}};
+  add_origin(request);
   if (flags_.rolls_back)
     request.set(
       "rollbackAfterSeconds",
@@ -106,8 +138,14 @@ json_value project_release::request_for(const site_plan& plan,
 
 status project_release::apply(site_plan& plan, const site_objects& wanted) {
   auto waits = project_.settings.wait;
-  if (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED")
+  if (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED") {
+    // A new ${NAME} in a file may change nothing until that variable is set.
+    if (auto kept = source(); !kept.is_null())
+      if (auto failed = client().set_source(latest_["number"], kept);
+          failed && code_of(failed) != errc::conflict)
+        return failed;
     return project_.apply(plan, waits);
+  }
   if (auto bad = check_fits(plan, wanted)) {
     if (flags_.rolls_back)
       return bad;

@@ -8,14 +8,32 @@
 
 namespace agora::compose {
 
+/// Empty without git, or outside of a repository.
+std::string ask_git(const std::string& directory,
+                    std::initializer_list<const char*> words);
+
+/// What a release is made of, besides its definitions.
+struct release_origin {
+  /// Where git is asked for the commit; empty for nowhere.
+  std::string directory = {};
+  /// Its Compose files, as source_to_keep() gives them.
+  json_value source = {};
+  /// They are those of the latest release, with other variables.
+  bool reuses_source = false;
+  /// When the command has read them.
+  std::chrono::steady_clock::time_point read_at
+    = std::chrono::steady_clock::now();
+  /// It must not replace a release whose command began after `read_at`.
+  bool yields = false;
+};
+
 /// Applies the plan of one `up` as a release, which the scheduler then finishes
 /// without the tool.
 class project_release {
 public:
-  /// @param directory Where git is asked for the commit; empty for nowhere.
   project_release(deployed_project& project, const release_flags& flags,
-                  std::string directory)
-    : project_(project), flags_(flags), directory_(std::move(directory)) {
+                  const release_origin& origin)
+    : project_(project), flags_(flags), origin_(origin) {
     // nop
   }
 
@@ -37,8 +55,21 @@ public:
     return number_;
   }
 
+  /// 0 if load() has seen none.
+  uint32_t latest_number() const {
+    return static_cast<uint32_t>(latest_["number"].number());
+  }
+
+  /// The project's secrets that its releases name, the newest first. Null from
+  /// a scheduler of 0.24, which keeps neither those nor sources.
+  const json_value& secrets() const {
+    return secrets_;
+  }
+
 private:
   release_client client() const;
+  void add_origin(json_value& request) const;
+  json_value source() const;
   json_value request_for(const site_plan& plan,
                          const site_objects& wanted) const;
   status check_fits(const site_plan& plan, const site_objects& wanted) const;
@@ -46,9 +77,12 @@ private:
 
   deployed_project& project_;
   const release_flags& flags_;
-  std::string directory_;
+  const release_origin& origin_;
   /// Null if there is none.
   json_value latest_;
+  json_value secrets_;
+  /// The release whose images it runs; null for none.
+  json_value promoted_;
   uint32_t number_ = 0;
   bool was_overtaken_ = false;
 };

@@ -3,14 +3,17 @@
 #include "tools/agora/commands/compose/project_source.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 #include "runtime/contract/project_uploads.hpp"
 #include "runtime/isolation/file_confinement.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
-#include "tools/agora/commands/compose/release_client.hpp"
-#include "tools/agora/compose/translation/compose_translation.hpp"
+#include "tools/agora/commands/compose/project_release.hpp"
+#include "tools/agora/commands/site/site_commands.hpp"
+#include "tools/agora/compose/translation/secret_variables.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 
@@ -19,30 +22,6 @@ namespace agora::compose {
 namespace {
 
 namespace fs = std::filesystem;
-
-result<variables> stored_variables(const tool_settings& tool,
-                                   const app_settings& app,
-                                   const std::string& name) {
-  auto answer
-    = release_client{{tool, app.services}, group_of(name)}.variables();
-  if (!answer)
-    return answer.error();
-  variables all;
-  for (const auto& [key, value] : (*answer)["variables"].members())
-    all[key] = value.text();
-  return all;
-}
-
-std::string as_env_file(const variables& all) {
-  std::string text;
-  for (const auto& [name, value] : all) {
-    text += name + "=\"";
-    for (auto one : value)
-      text.append(one == '"' || one == '\\' || one == '$' ? 1 : 0, '\\') += one;
-    text += "\"\n";
-  }
-  return text;
-}
 
 /// tar may read only the system's programs besides, and then nothing may.
 status unpack_confined(const fs::path& upload) {
@@ -74,45 +53,98 @@ status unpack_confined(const fs::path& upload) {
                                 "/etc/resolv.conf", "/etc/nsswitch.conf"});
 }
 
-result<model> read_upload(const tool_settings& tool, const app_settings& app,
-                          const project_flags& flags) {
-  auto bad = unpack_confined(flags.upload);
-  auto stored
-    = bad ? bad : stored_variables(tool, app, flags.project.project_name);
-  if (!stored)
-    return stored.error();
-  // The process's own variables have the caller's token.
-  auto options = flags.project;
-  options.environment = *stored;
-  // For `env_file: .env`. It is removed again, so that no image gets it.
-  std::error_code ignored;
-  auto lacks_file = !fs::exists(fs::symlink_status(".env", ignored));
-  if (lacks_file)
-    std::ofstream{".env"} << as_env_file(*stored);
+/// Without the process's own variables, which have the caller's token.
+result<model> read_upload(model_options options) {
+  options.may_lack_env_file = true;
   auto made = read_model(options);
-  if (lacks_file)
-    fs::remove(".env", ignored);
   if (made)
     for (const auto& warning : made->warnings)
       std::fprintf(stderr, "agora: warning: %s\n", printable(warning).c_str());
   return made;
 }
 
+/// Whether every clone of the project has its .env.
+bool is_env_file_tracked(const model& source, const project_flags& flags) {
+  if (flags.upload.empty())
+    return !ask_git(source.directory, {"ls-files", "--", ".env"}).empty();
+  // No git may run on an upload. `git archive` names its commit, and an entry
+  // of a repository's index has the length of its path before it.
+  constexpr std::string_view entry{"\0\4.env\0", 7};
+  constexpr size_t index_bytes_limit = size_t{32} << 20;
+  if (flags.release.commit)
+    return true;
+  std::error_code missing;
+  auto path = source.directory + "/.git/index";
+  auto size = fs::file_size(path, missing);
+  std::string index(missing ? 0 : std::min<size_t>(size, index_bytes_limit), 0);
+  if (!index.empty())
+    std::ifstream{path, std::ios::binary}.read(index.data(), std::ssize(index));
+  return index.find(entry) != std::string::npos;
+}
+
+std::string listed_names(const std::set<std::string>& names) {
+  return join_words({names.begin(), names.end()}, ", ");
+}
+
 } // namespace
+
+result<variables> stored_variables(release_client project) {
+  auto answer = project.variables();
+  if (!answer)
+    return answer.error();
+  variables all;
+  for (const auto& [name, value] : (*answer)["variables"].members())
+    all[name] = value.text();
+  for (const auto& name : (*answer)["secrets"].items())
+    all[name.text()] = secret_placeholder(name.text());
+  return all;
+}
 
 result<model> read_source(const tool_settings& tool, const app_settings& app,
                           const project_flags& flags) {
-  if (!flags.upload.empty())
-    return read_upload(tool, app, flags);
+  if (auto bad
+      = flags.upload.empty() ? status{} : unpack_confined(flags.upload))
+    return bad;
   status unanswered;
   auto options = flags.project;
   options.stored = [&](const std::string& name) {
-    auto all = stored_variables(tool, app, name);
+    auto all = stored_variables({{tool, app.services}, group_of(name)});
     unanswered = all ? status{} : all.error();
     return all ? std::move(*all) : variables{};
   };
-  auto made = read_project(std::move(options));
+  auto made = flags.upload.empty() ? read_project(std::move(options))
+                                   : read_upload(std::move(options));
   return unanswered ? unanswered : made;
+}
+
+void warn_of_unused_variables(const model& source) {
+  if (!source.uses.unused.empty())
+    print_site_messages(
+      "warning: ",
+      {"nothing uses the stored " + listed_names(source.uses.unused)
+       + "; a service gets a variable by ${NAME}, or all by `env_file: .env`"});
+}
+
+status check_stored_variables(const model& source, const project_flags& flags) {
+  auto is_allowed = [&](const std::string& name) {
+    return std::ranges::count(flags.project.overrides, name) > 0;
+  };
+  const auto& uses = source.uses;
+  std::vector<std::string> errors;
+  for (const auto& name : uses.replaced)
+    if (!is_allowed(name))
+      errors.push_back(join_words(
+        {"the shell's", name,
+         "would replace the stored one; unset it, store it with `agora project "
+         "set`, or use it for this release with `up --override",
+         name + "`"}));
+  if (!uses.stored.empty() && !uses.of_env_file.empty() && !is_allowed(".env")
+      && !is_env_file_tracked(source, flags))
+    errors.push_back(
+      ".env is not in git, and would add " + listed_names(uses.of_env_file)
+      + " to the stored settings; move it away, store its values with `agora "
+        "project set`, or use it for this release with `up --override .env`");
+  return check_no_errors(errors);
 }
 
 } // namespace agora::compose

@@ -93,20 +93,23 @@ status release_client::explain_failure(const json_value& release,
 }
 
 result<std::map<std::string, std::string>> release_client::images() {
+  auto last = last_success();
+  auto release = last ? get(release_number((*last)["number"])) : last.error();
+  if (!release)
+    return release.error();
+  std::map<std::string, std::string> found;
+  for (const auto& [id, image] : (*release)["images"].members())
+    found[id.substr(id.find('/', 1) + 1)] = image.text();
+  return found;
+}
+
+result<json_value> release_client::last_success() {
   auto all = list();
   if (!all)
     return all.error();
-  for (const auto& one : (*all)["releases"].items()) {
-    if (one["state"].text() != "SUCCEEDED")
-      continue;
-    auto release = get(release_number(one["number"]));
-    if (!release)
-      return release.error();
-    std::map<std::string, std::string> found;
-    for (const auto& [id, image] : (*release)["images"].members())
-      found[id.substr(id.find('/', 1) + 1)] = image.text();
-    return found;
-  }
+  for (const auto& release : (*all)["releases"].items())
+    if (release["state"].text() == "SUCCEEDED")
+      return release;
   return fail(errc::not_found, "that project has no successful release");
 }
 
@@ -117,6 +120,24 @@ result<json_value> release_client::variables() {
 status release_client::set_variables(const json_value& changes) {
   api_.repeat_changes();
   auto answer = api_.ask("PATCH", route_ + "/variables", changes);
+  return answer ? status{} : answer.error();
+}
+
+status release_client::set_shares(const json_value& changes) {
+  api_.repeat_changes();
+  auto answer = api_.ask("PATCH", route_ + "/shares", changes);
+  return answer ? status{} : answer.error();
+}
+
+result<json_value> release_client::source() {
+  return api_.get(route_ + "/source");
+}
+
+status release_client::set_source(const json_value& release,
+                                  const json_value& source) {
+  api_.repeat_changes();
+  auto answer = api_.ask("PUT", route_ + "/source",
+                         json_object{{"release", release}, {"source", source}});
   return answer ? status{} : answer.error();
 }
 

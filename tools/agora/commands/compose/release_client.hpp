@@ -19,7 +19,7 @@ public:
     // nop
   }
 
-  /// {releases}, newest first.
+  /// {releases, secrets}, newest first.
   result<json_value> list();
 
   result<json_value> get(uint32_t number);
@@ -43,11 +43,22 @@ public:
   /// The images of its last successful release, by the service's name.
   result<std::map<std::string, std::string>> images();
 
-  /// {variables}.
+  /// Its last successful release, as list() has it.
+  result<json_value> last_success();
+
+  /// {variables, secrets, shares}.
   result<json_value> variables();
 
   /// @param changes By name; null removes one.
   status set_variables(const json_value& changes);
+
+  /// @param changes By a secret's name: the projects that may name it.
+  status set_shares(const json_value& changes);
+
+  /// {release, commit, source, jobs} of its latest release.
+  result<json_value> source();
+
+  status set_source(const json_value& release, const json_value& source);
 
 private:
   services_client api_;

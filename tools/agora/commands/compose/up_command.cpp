@@ -4,7 +4,6 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/sent_files.hpp"
-#include "runtime/contract/task_names.hpp"
 #include "tools/agora/commands/compose/bind_sender.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
@@ -12,12 +11,15 @@
 #include "tools/agora/commands/compose/project_builds.hpp"
 #include "tools/agora/commands/compose/project_release.hpp"
 #include "tools/agora/commands/compose/project_rules.hpp"
+#include "tools/agora/commands/compose/project_secrets.hpp"
 #include "tools/agora/commands/compose/project_source.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/compose/up_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/compose/translation/drafts.hpp"
+#include "tools/agora/compose/translation/secret_variables.hpp"
+#include "tools/agora/compose/translation/settings_planner.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -25,11 +27,6 @@
 namespace agora::compose {
 
 namespace {
-
-/// Counts the changes of an app's secrets, and its starts after a failure. A
-/// restart could neither join the project's deployment nor replace a stuck one,
-/// as a changed label does.
-constexpr const char* renewals_label = "compose.secrets";
 
 /// Users must not be sent to plain HTTP if the host has a certificate.
 std::string address_of(const json_value& published, const std::string& host) {
@@ -47,6 +44,9 @@ struct project_starter {
   const project_flags& flags;
   deployed_project& project;
   project_release& release;
+  project_secrets secrets{project, release,
+                          flags.upload.empty() ? source.directory : "",
+                          flags.project.overrides};
   translation site = {};
   /// What the last plan was made of.
   site_objects planned = {};
@@ -87,6 +87,7 @@ struct project_starter {
       defined.emplace(one.kind, one.id);
     if (auto bad = images.empty() ? builds().assume() : status{})
       return bad;
+    use_secret_variables(source, site);
     auto shown = site.findings;
     std::erase_if(shown, [&](const finding& one) {
       return (one.rank == severity::harmless && !project.settings.dry_run)
@@ -95,6 +96,8 @@ struct project_starter {
     std::fputs(findings_text(std::move(shown)).c_str(), stderr);
     if (site.needs_decision())
       return fail(errc::invalid_argument, "nothing was changed");
+    if (auto bad = secrets.name_in(site.objects, site.secrets))
+      return bad;
     auto bad = check_sync_flags(site, flags);
     return bad ? bad : size_new_binds(site, project.options);
   }
@@ -199,8 +202,6 @@ struct project_starter {
             one.message("it exists, and is not of the project " + project.name
                         + "; remove it, or choose another name with -p"));
     }
-    if (!site.secrets.empty() && !project.facts.keeps_secrets)
-      errors.emplace_back("secrets need a secure cluster, or `agorad local`");
     std::vector<std::string> warnings;
     add_removals(wanted, errors, warnings);
     if (!project.is_forced)
@@ -218,54 +219,18 @@ struct project_starter {
     return plan;
   }
 
-  status set_secrets() const {
-    master_edit edit;
-    for (const auto& one : site.secrets) {
-      auto& secret = *edit.requests.emplace_back().mutable_set_secret();
-      secret.set_role(project.role());
-      secret.set_name(one.name);
-      secret.set_value(one.value);
-    }
-    return project.cluster.change(edit);
-  }
-
-  /// The tasks that running deployments replace anyway. Another release for
-  /// their sake would interrupt a `before`, and run it again.
-  result<std::set<std::string>> superseded_tasks() const {
-    std::set<std::string> ids;
-    for (const auto& [id, deployment] : project.listing.locks) {
-      if (!defines("app", id) || project.find("app", id) == nullptr)
-        continue;
-      auto answer = project.cluster.scheduler(project.listing.tenant)
-                      .get("/v2/apps" + id + "?embed=app.tasks");
-      if (!answer)
-        return answer.error();
-      const auto& app = (*answer)["app"];
-      for (const auto& task : app["tasks"].items())
-        if (task["version"].text()
-            < app["versionInfo"]["lastConfigChangeAt"].text())
-          ids.insert(task["id"].text());
-    }
-    return ids;
-  }
-
-  /// Builds, sets the secrets, and brings a checked plan up to date with both.
+  /// Builds, sends the secrets, and brings a checked plan up to date with both.
   status prepare(site_plan& plan) {
     if (!project.settings.dry_run) {
       if (auto failed = builds().build())
         return failed;
-      if (auto failed = set_secrets())
+      if (auto failed = secrets.send())
         return failed;
     }
-    auto superseded = superseded_tasks();
-    auto tasks = superseded ? project.live_tasks(true) : superseded.error();
-    if (!tasks)
-      return tasks.error();
-    for (const auto& task : *tasks)
-      if (auto origin = origin_of_task(task.task_id().value());
-          origin.of == task_origin::kind::app && !task.changed_secrets().empty()
-          && !superseded->contains(task.task_id().value()))
-        outdated.insert(origin.path);
+    auto rotated = apps_with_rotated_secrets(project);
+    if (!rotated)
+      return rotated.error();
+    outdated.merge(*rotated);
     auto known = project.options.image_volumes;
     if (project.options.docker_rules)
       outdated.merge(stopped_apps(project));
@@ -327,13 +292,13 @@ struct project_starter {
                                     {"unchanged", plan.unchanged},
                                     {"findings", findings_json(site.findings)},
                                     {"release", release.number()},
+                                    {"secrets", secrets.changed_names()},
                                     {"ports", ports}});
     if (app.dry_run)
       return write_output(
-        std::string{site.builds.empty() && site.secrets.empty()
+        std::string{site.builds.empty()
                       ? ""
-                      : "a dry run sees no change in a secret or in the "
-                        "sources of an image\n"}
+                      : "a dry run sees no change in the sources of an image\n"}
         + (site.uploads.empty()
              ? ""
              : "a dry run does not compare binds with their volumes\n"));
@@ -372,7 +337,11 @@ struct project_starter {
       return failed;
     if (auto failed = fill_volumes(*plan))
       return failed;
-    auto failed = project.show(*plan);
+    auto failed = project.cluster.tool.json()
+                    ? status{}
+                    : write_output(secrets.changes_text());
+    if (!failed)
+      failed = project.show(*plan);
     if (!failed && !project.settings.dry_run)
       failed = release.apply(*plan, planned);
     return failed ? failed : print_outcome(*plan);
@@ -389,12 +358,17 @@ status bring_up(const tool_settings& tool, const app_settings& app,
   if (source->project["services"].members().empty())
     return fail(errc::invalid_argument,
                 "the project has no active service; see --profile");
+  if (auto refused = check_stored_variables(*source, flags))
+    return refused;
+  warn_of_unused_variables(*source);
+  // The settings of an uploaded repository could make git run anything.
+  release_origin origin{flags.upload.empty() ? source->directory : "",
+                        source_to_keep(*source)};
   constexpr int attempts_limit = 5;
   for (int attempts = 1;; ++attempts) {
     deployed_project project{tool, app, source->project["name"].text()};
-    // The settings of an uploaded repository could make git run anything.
-    project_release release{project, flags.release,
-                            flags.upload.empty() ? source->directory : ""};
+    origin.yields = attempts > 1 && !app.force;
+    project_release release{project, flags.release, origin};
     auto failed = release.load();
     if (!failed)
       failed = project.load();

@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "tools/agora/compose/model/dockerfile.hpp"
 #include "tools/agora/compose/model/file_loader.hpp"
+#include "tools/agora/compose/model/interpolation.hpp"
 #include "tools/agora/compose/model/project_rules.hpp"
 #include "tools/agora/compose/model/typed_walks.hpp"
 
@@ -34,10 +35,10 @@ bool add_first_present(std::vector<node>& files, const char* names,
   auto before = files.size();
   for (const auto& name : split_words(names)) {
     auto path = in.absolute(name);
-    if (is_file(path) && files.size() > before)
+    if (in.shared.has_file(path) && files.size() > before)
       in.shared.warn(in.shared.start_of(files.back().text),
                      "this file is read, and " + name + " is not");
-    else if (is_file(path))
+    else if (in.shared.has_file(path))
       files.push_back({node::string, {}, path});
   }
   return files.size() > before;
@@ -65,9 +66,10 @@ std::vector<node> project_files(const model_options& options,
     files, "compose.yaml compose.yml docker-compose.yml docker-compose.yaml",
     in)) {
     auto is_at_top = !std::filesystem::path{in.directory}.has_relative_path();
-    if (is_at_top && is_file(dockerfile.text)) {
+    if (is_at_top && in.shared.has_file(dockerfile.text)) {
       loader.provide(dockerfile,
                      bare_project(in.shared.read(dockerfile.text, {})));
+      in.shared.is_bare = true;
       return {dockerfile};
     }
     if (is_at_top)
@@ -130,6 +132,60 @@ void note_places(const node& value, place holder, model_path& path, model& into,
   path.pop_back();
 }
 
+variable_uses uses_of_variables(const model& made, const model_options& options,
+                                bool reads_default, const reading& shared) {
+  variable_uses uses{shared.stored, {}, {}, shared.given_of_env_file, {}};
+  for (const auto* kind : {"secrets", "configs"})
+    for (const auto& [name, resource] : made.project[kind].members())
+      if (const auto& variable = resource["environment"].text();
+          !variable.empty())
+        uses.contents.insert(variable);
+  auto asked = shared.used;
+  asked.insert(uses.contents.begin(), uses.contents.end());
+  for (const auto& [name, value] : shared.stored)
+    if (!asked.contains(name) && !shared.has_given_stored)
+      uses.unused.insert(name);
+  for (const auto& name : asked) {
+    auto in_shell = options.environment.find(name);
+    auto is_in_shell = in_shell != options.environment.end();
+    if (shared.stored.contains(name)) {
+      if (is_in_shell && in_shell->second != shared.stored.at(name))
+        uses.replaced.insert(name);
+    } else if (reads_default && !is_in_shell && made.environment.contains(name)
+               && name != "PWD" && name != "COMPOSE_PROJECT_NAME") {
+      uses.of_env_file.insert(name);
+    }
+  }
+  return uses;
+}
+
+std::string env_file_text(const variables& all) {
+  std::string text;
+  for (const auto& [name, value] : all) {
+    text += name + "=\"";
+    for (auto c : value)
+      text.append(c == '"' || c == '\\' || c == '$' ? 1 : 0, '\\') += c;
+    text += "\"\n";
+  }
+  return text;
+}
+
+model_options replay_options(model_options options, const std::string& start,
+                             const reading& shared) {
+  auto is_unused = [&](const auto& variable) {
+    return !shared.used.contains(variable.first);
+  };
+  std::erase_if(options.environment, is_unused);
+  options.working_directory = start;
+  options.stored = {};
+  auto& files = options.kept_files.emplace(shared.texts);
+  for (auto [path, values] : shared.variable_files) {
+    std::erase_if(values, is_unused);
+    files.emplace(path, env_file_text(values));
+  }
+  return options;
+}
+
 model build_model(const model_options& options, const std::string& start,
                   reading& shared) {
   model made;
@@ -152,7 +208,8 @@ model build_model(const model_options& options, const std::string& start,
   auto name = project_name(options.project_name, loader, files, in);
   made.environment["COMPOSE_PROJECT_NAME"] = name;
   auto stored = options.stored ? options.stored(name) : variables{};
-  shared.stored = {stored.begin(), stored.end()};
+  shared.stored = stored;
+  shared.may_lack_env_file = options.may_lack_env_file;
   shared.default_env_file = in.absolute(".env");
   for (auto& [key, value] : stored)
     if (!options.environment.contains(key)
@@ -174,12 +231,34 @@ model build_model(const model_options& options, const std::string& start,
   made.project = project.json();
   made.environment.merge(loader.content_variables);
   made.warnings = std::move(shared.warnings);
+  made.uses = uses_of_variables(made, options, reads_default, shared);
+  made.replay = replay_options(options, start, shared);
+  made.replay.project_name = name;
   return made;
 }
 
 } // namespace
 
 } // namespace reader
+
+result<variables> read_variables(const std::string& path) {
+  reader::reading shared{"."};
+  variables all;
+  try {
+    reader::read_env_file({reader::node::string, {}, path}, {}, shared, all);
+  } catch (const reader::refusal& refused) {
+    return fail(
+      errc::invalid_argument,
+      printable((refused.at.file.empty() ? "" : refused.at.text() + ": ")
+                + refused.cause));
+  }
+  // A password with a $ would silently lose a part.
+  if (!shared.warnings.empty())
+    return fail(errc::invalid_argument,
+                printable(shared.warnings.front())
+                  + "; put a value with $ in single quotes");
+  return all;
+}
 
 result<model> read_model(const model_options& options) {
   std::error_code lost;
@@ -189,6 +268,7 @@ result<model> read_model(const model_options& options) {
   if (lost)
     return fail(errc::io_failed, "the working directory: " + lost.message());
   reader::reading shared{start};
+  shared.kept_files = options.kept_files;
   try {
     return reader::build_model(options, start, shared);
   } catch (const reader::refusal& refused) {

@@ -6,6 +6,8 @@
 
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 
 namespace agora::compose {
 
@@ -30,6 +32,26 @@ struct model_options {
   /// Gives a project's stored variables, by its name. They go before those of
   /// .env, which is mostly for development, but not before `env_files`.
   std::function<variables(const std::string&)> stored = {};
+  /// Whether `env_file: .env` may lack its file even without stored variables.
+  bool may_lack_env_file = false;
+  /// If set, these are all the files that exist, by their absolute paths.
+  std::optional<variables> kept_files = {};
+  /// The variables, secrets and .env with which `up` may override stored ones.
+  std::vector<std::string> overrides = {};
+};
+
+/// Where the values came from that a project's files ask for.
+struct variable_uses {
+  /// The project's variables in the cluster.
+  variables stored;
+  /// Those that the shell has replaced by other values.
+  std::set<std::string> replaced;
+  /// Those that nothing asks for.
+  std::set<std::string> unused;
+  /// The variables that only .env has.
+  std::set<std::string> of_env_file;
+  /// The variables whose values are the contents of secrets or configs.
+  std::set<std::string> contents;
 };
 
 /// A project with its files merged, its variables replaced, and every key in
@@ -49,6 +71,10 @@ struct model {
   /// Each begins with its place.
   std::vector<std::string> warnings;
   std::map<model_path, std::string> places;
+  variable_uses uses = {};
+  /// With `uses.stored`, these give the same project without any local file.
+  /// They have no variable that the files do not ask for, and no `contents`.
+  model_options replay = {};
 
   /// "compose.yaml:12". `path` is followed as far as it exists.
   std::string place_of(model_path path) const {
@@ -57,6 +83,9 @@ struct model {
     return places.contains(path) ? places.at(path) : "";
   }
 };
+
+/// Reads a file in the format of .env.
+result<variables> read_variables(const std::string& path);
 
 /// Reads local files only, and changes nothing.
 /// @returns errc::invalid_argument, with "FILE:LINE: " before the cause.

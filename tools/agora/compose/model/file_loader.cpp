@@ -83,6 +83,8 @@ node to_node(const parsed_file& file, size_t index, const scope& in) {
 /// A variable without a value takes that of the shell or of .env.
 void pass_through(node& pairs, const scope& in) {
   for (auto& [name, value] : pairs.members) {
+    if (value.kind == node::null)
+      in.shared.used.insert(name);
     if (value.kind == node::null && in.environment.contains(name)) {
       value = {node::string, value.at, in.variable(name)};
       in.shared.charge(value.text.size(), value.at);
@@ -97,11 +99,18 @@ std::string directory_of(const node& file) {
 }
 
 variables with_env_files(std::vector<node> files, const scope& in) {
-  if (files.empty() && is_file(in.absolute(".env")))
+  if (files.empty() && in.shared.has_file(in.absolute(".env")))
     files.push_back({node::string, {}, in.absolute(".env")});
   variables all;
-  for (const auto& file : files)
+  // These files may also have the values of secrets, so a release keeps only
+  // the variables that the Compose files ask for.
+  auto used = in.shared.used;
+  for (const auto& file : files) {
     read_env_file(file, {&in.environment}, in.shared, all);
+    in.shared.texts.erase(file.text);
+    in.shared.variable_files[file.text] = all;
+  }
+  in.shared.used = std::move(used);
   for (const auto& [name, value] : in.environment)
     all[name] = value;
   return all;

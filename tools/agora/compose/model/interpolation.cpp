@@ -64,6 +64,7 @@ std::string substitute(std::string_view body, const variable_chain& known,
   auto rest = body;
   std::string name{take_name(rest)};
   const auto* value = look_up(known, name);
+  shared.used.insert(name);
   auto needs_text = skip(rest, ":");
   if (name.empty() || (name != body && rest.find_first_of("-+?") != 0))
     throw refusal{at, quoted_excerpt("${" + std::string{body} + "}")
@@ -172,7 +173,8 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
         into.insert_or_assign(name,
                               raw ? std::string{take_line(text)}
                                   : take_env_value(text, known, shared, at));
-      else if (const auto* inherited = look_up(known, name))
+      else if (const auto* inherited
+               = look_up(known, *shared.used.insert(name).first))
         into[name] = *inherited;
     }
     taken.remove_suffix(text.size());

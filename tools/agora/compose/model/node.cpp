@@ -71,11 +71,20 @@ void reading::warn(place at, const std::string& text) {
 
 std::string reading::read(const std::string& path, place from) {
   constexpr size_t file_bytes_limit = size_t{4} << 20;
-  auto text = read_text_file(path, file_bytes_limit);
+  if (kept_files && !has_file(path))
+    throw refusal{from, "the release has not kept " + path};
+  auto text = kept_files ? kept_files->at(path)
+                         : read_text_file(path, file_bytes_limit);
   if (!text)
     throw refusal{from, text_of(text.error())};
   charge(text->size(), from);
-  return std::move(*text);
+  return texts[path] = std::move(*text);
+}
+
+bool reading::has_file(const std::string& path) const {
+  std::error_code missing;
+  return kept_files ? kept_files->contains(path)
+                    : !std::filesystem::is_directory(path, missing) && !missing;
 }
 
 place reading::start_of(const std::string& path) {
@@ -84,6 +93,7 @@ place reading::start_of(const std::string& path) {
 }
 
 std::string scope::variable(std::string_view name) const {
+  shared.used.emplace(name);
   auto found = environment.find(name);
   return found == environment.end() ? "" : found->second;
 }
@@ -110,11 +120,6 @@ std::string clean_path(const std::string& path) {
   while (clean.size() > 1 && clean.ends_with('/'))
     clean.pop_back();
   return clean;
-}
-
-bool is_file(const std::string& path) {
-  std::error_code missing;
-  return !std::filesystem::is_directory(path, missing) && !missing;
 }
 
 std::pair<std::string, std::string> cut(const std::string& text,

@@ -72,13 +72,31 @@ public:
   /// The text of the file `path`, which was named `from` there.
   std::string read(const std::string& path, place from);
 
+  bool has_file(const std::string& path) const;
+
   /// The first line of that file. It is valid as long as this object.
   place start_of(const std::string& path);
 
   std::vector<std::string> warnings;
   /// The project's variables in the cluster, and the file that they go before.
-  std::map<std::string, std::string> stored;
+  variables stored;
   std::string default_env_file;
+  bool may_lack_env_file = false;
+  /// A Dockerfile alone stands for the project.
+  bool is_bare = false;
+  /// Replaces the file system.
+  std::optional<variables> kept_files;
+
+  /// By path: the text of each file that has been read, except those below.
+  variables texts;
+  /// By path: the files that only gave variables to the Compose files.
+  std::map<std::string, variables> variable_files;
+  /// The variables that the files have asked for.
+  std::set<std::string> used;
+  /// A service has got all stored variables.
+  bool has_given_stored = false;
+  /// The variables that a service has got from .env, and that are not stored.
+  std::set<std::string> given_of_env_file;
 
 private:
   std::string directory_;
@@ -106,8 +124,6 @@ void enter(std::vector<std::string>& trail, const std::string& step, place at,
 
 /// `path` without `.`, `..` and needless slashes.
 std::string clean_path(const std::string& path);
-
-bool is_file(const std::string& path);
 
 /// The parts before and after the first of any `separators`.
 std::pair<std::string, std::string> cut(const std::string& text,

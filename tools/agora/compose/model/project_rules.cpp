@@ -80,24 +80,41 @@ void add_defaults(node& service, reading& shared) {
     service.ensure("deploy").members.emplace("replicas", service["scale"]);
 }
 
+/// Stored variables go before those of .env, so that a laptop's values for
+/// development do not reach production.
+/// @param before What the service's earlier files have given.
+void add_stored_variables(variables& environment, const variables& before,
+                          const variables& own, reading& shared) {
+  for (const auto& [name, value] : environment)
+    if (!shared.stored.contains(name) && !own.contains(name)
+        && (!before.contains(name) || before.at(name) != value))
+      shared.given_of_env_file.insert(name);
+  for (const auto& [name, value] : shared.stored)
+    environment[name] = value;
+  shared.has_given_stored = true;
+}
+
 void read_service_files(node& service, const scope& in) {
+  auto& shared = in.shared;
   variables own;
   for (const auto& [name, value] : service["environment"].members)
     if (value.kind != node::null)
       own[name] = value.text;
   variables environment;
+  if (shared.is_bare)
+    add_stored_variables(environment, {}, own, shared);
   auto files = service.take("env_file");
   for (const auto& file : files.items) {
     const auto& path = file["path"].text;
-    // A laptop's values for development must not reach production.
-    auto is_stored
-      = path == in.shared.default_env_file && !in.shared.stored.empty();
-    if ((file.has("required") && !is_stored) || is_file(path))
-      read_env_file(file["path"], {&in.environment, &own}, in.shared,
-                    environment, file["format"].text == "raw");
-    if (is_stored)
-      for (const auto& [name, value] : in.shared.stored)
-        environment[name] = value;
+    auto is_default = path == shared.default_env_file;
+    auto may_be_missing
+      = is_default && (!shared.stored.empty() || shared.may_lack_env_file);
+    auto before = is_default ? environment : variables{};
+    if ((file.has("required") && !may_be_missing) || shared.has_file(path))
+      read_env_file(file["path"], {&in.environment, &own}, shared, environment,
+                    file["format"].text == "raw");
+    if (is_default)
+      add_stored_variables(environment, before, own, shared);
   }
   for (const auto& [name, value] : environment)
     service.ensure("environment")
