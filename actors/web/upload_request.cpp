@@ -147,6 +147,7 @@ std::vector<std::string> up_arguments(const planning::ProjectUpload& wish,
       words.push_back(flag + *value);
   for (auto [flag, values] : {std::pair{"--file=", &wish.file()},
                               {"--profile=", &wish.profile()},
+                              {"--override=", &wish.override()},
                               {"--domain=", &wish.domain()}})
     for (const auto& value : split_words(*values, ","))
       words.push_back(flag + value);

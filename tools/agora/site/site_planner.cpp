@@ -310,14 +310,18 @@ struct site_planner {
       auto role = secret["role"].text();
       auto name = secret["name"].text();
       // The root's apps with volumes also have the secrets of "*".
+      auto has_default_role
+        = role == "*" || (role == "services" && batch.front().tenant.empty());
       if (masters.secrets.contains({role, name})
-          || (role == "services" && batch.front().tenant.empty()
-              && masters.secrets.contains({"*", name})))
+          || (has_default_role && masters.secrets.contains({"*", name})))
         continue;
+      auto words = has_default_role
+                     ? name
+                     : join_words({name, "--role", "'" + role + "'"});
       secret.set("text",
                  masters.keeps_secrets
                    ? join_words({"its secret is missing; run `agora secret set",
-                                 name, "--role", "'" + role + "'`"})
+                                 words + "`"})
                    : "the secret " + name + " needs a secure cluster");
       add_messages(json_array(1, secret), batch,
                    secret["instances"].number() > 0 && !options.force

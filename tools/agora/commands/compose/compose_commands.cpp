@@ -40,6 +40,9 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
               "the release's commit; by default git's");
     up.option("-m,--message", flags->release.message,
               "the release's message; by default that of git's commit");
+    up.repeated("--override", flags->project.overrides, "NAME",
+                "let this secret, shell variable or .env go before the stored "
+                "settings");
     up.flag("--pull", app.pull, pull_help);
     up.flag("--sync", flags->sync,
             "send local edits also to binds that a service has written to");

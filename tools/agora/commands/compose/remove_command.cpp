@@ -56,6 +56,7 @@ struct project_eraser {
   project_remover remover{project};
   master_edit secret_removals = {};
   json_value unset_variables = json_object{};
+  json_value ended_shares = json_object{};
 
   project_scope scope() const {
     return {.group = project.group, .tenant = project.facts.scope};
@@ -97,6 +98,14 @@ struct project_eraser {
     for (const auto& variable : (*stored)["variables"].members()) {
       unset_variables.set(variable.first, json_value{});
       remover.also_listed.emplace_back("variable", variable.first);
+    }
+    for (const auto& name : (*stored)["secrets"].items()) {
+      unset_variables.set(name.text(), json_value{});
+      remover.also_listed.emplace_back("variable", name.text());
+    }
+    for (const auto& share : (*stored)["shares"].members()) {
+      ended_shares.set(share.first, json_array{});
+      remover.also_listed.emplace_back("share", share.first);
     }
     return {};
   }
@@ -145,6 +154,9 @@ struct project_eraser {
       return failed;
     if (!unset_variables.members().empty())
       if (auto failed = releases.set_variables(unset_variables))
+        return failed;
+    if (!ended_shares.members().empty())
+      if (auto failed = releases.set_shares(ended_shares))
         return failed;
     return releases.forget();
   }

@@ -83,6 +83,15 @@ std::set<std::string> balancer_hosts(const json_value& endpoints) {
   return hosts;
 }
 
+/// The translation can only assume the port, which is a balancer's setting.
+json_value balancer_http_port(const json_value& endpoints, uint32_t assumed) {
+  for (const auto& balancer : endpoints["balancers"].items())
+    for (const auto& output : balancer["outputs"].items())
+      if (balancer["connected"].is_true() && !output["httpPort"].is_null())
+        return output["httpPort"];
+  return assumed;
+}
+
 json_array claimed_ports(const site_object& object, uint32_t http_port) {
   return object.fields["acl"].text() == catch_all_acl
            ? json_array(1, http_port)
@@ -199,6 +208,7 @@ json_array published_ports(const deployed_project& project,
   if (health)
     for (const auto& one : (*health)["services"].items())
       urls[one["id"].text()] = one["urls"].items();
+  auto http_port = balancer_http_port(*endpoints, project.options.http_port);
   json_array published;
   for (const auto& one : listing->objects) {
     if (std::ranges::count(wanted, one.id, &site_object::id) == 0)
@@ -208,7 +218,7 @@ json_array published_ports(const deployed_project& project,
         {"id", one.id}, {"hosts", to_json_array(names)}, {"port", port}});
     };
     if (one.kind == "rule")
-      add(hosts, project.options.http_port);
+      add(hosts, http_port);
     const auto& labels = one.fields["labels"];
     auto has_loopback
       = vouch_for_loopback(one, *endpoints, project.settings.wait);
@@ -217,7 +227,7 @@ json_array published_ports(const deployed_project& project,
       auto prefix = "HAPROXY_" + std::to_string(index++);
       if (const auto& names = labels[prefix + "_VHOST"].text();
           !names.empty()) {
-        add(split_words(names, ", "), project.options.http_port);
+        add(split_words(names, ", "), http_port);
         // Its certificate may still be on its way, but HTTP only redirects.
         if (one.fields["http"]["httpsOnly"].is_true())
           for (const auto& name : split_words(names, ", "))
