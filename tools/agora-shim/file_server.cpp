@@ -7,6 +7,7 @@
 #include "runtime/process/files/upload_mark.hpp"
 #include "tools/agora-shim/launch_plan.hpp"
 
+#include <csignal>
 #include <fcntl.h>
 #include <poll.h>
 
@@ -75,11 +76,15 @@ failure report_image_volumes() {
 /// A client that was killed must not keep its volume in use.
 failure wait_for_commands() {
   constexpr int idle_seconds_limit = 120;
+  // As process 1, it inherits the children of a killed command. Their zombies
+  // would count as commands for ever, so the kernel must reap them.
+  std::signal(SIGCHLD, SIG_IGN);
+  const auto own = std::to_string(getpid());
   const unique_fd processes{open("/proc", O_DIRECTORY)};
   for (int idle = 0; idle < idle_seconds_limit; ++idle) {
     poll(nullptr, 0, 1000);
     files::for_each_name(processes.get(), {}, [&](const std::string& name) {
-      idle = name[0] <= '9' && name != "1" ? 0 : idle;
+      idle = name[0] <= '9' && name != "1" && name != own ? 0 : idle;
       return failure{};
     });
   }

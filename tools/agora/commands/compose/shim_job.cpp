@@ -4,10 +4,17 @@
 
 #include "runtime/base/utf8.hpp"
 #include "runtime/process/files/file_commands.hpp"
+#include "tools/agora/commands/container/console_command.hpp"
 #include "tools/agora/compose/translation/drafts.hpp"
 
+#include <algorithm>
+#include <atomic>
+#include <csignal>
 #include <cstdio>
+#include <cstdlib>
+#include <mutex>
 #include <random>
+#include <semaphore.h>
 #include <thread>
 
 namespace agora::compose {
@@ -52,6 +59,66 @@ json_value shim_definition(const deployed_project& project,
   return made;
 }
 
+status remove_temporary_job(services_client& api, const std::string& id) {
+  auto answer = api.ask("DELETE", "/agora/jobs" + id + "?force=true");
+  return answer || code_of(answer.error()) == errc::not_found ? status{}
+                                                              : answer.error();
+}
+
+/// The jobs that this process has started. A signal skips their destructors,
+/// and the main thread may be blocked in a build, so another thread removes
+/// them, and then lets the signal end the process.
+class live_shim_jobs {
+public:
+  /// It is never destroyed, since its thread outlives main().
+  static live_shim_jobs& instance() {
+    static auto* jobs = new live_shim_jobs;
+    return *jobs;
+  }
+
+  /// Held while a job is created or removed, and from a signal on. So the main
+  /// thread cannot take a removed job for a failed one, and deploy without it.
+  std::mutex mutex;
+  /// By the job's id.
+  std::map<std::string, services_client> clients;
+
+private:
+  live_shim_jobs() {
+    ::sem_init(&is_signalled_, 0, 0);
+    // An ignored signal stays so, as under nohup.
+    for (auto signal : {SIGHUP, SIGINT, SIGTERM})
+      if (std::signal(signal, note_signal) == SIG_IGN)
+        std::signal(signal, SIG_IGN);
+    std::thread{&live_shim_jobs::remove_all_at_signal, this}.detach();
+  }
+
+  static void note_signal(int signal) {
+    // A second Ctrl-C does not wait for a cluster that is down.
+    if (signal == SIGINT)
+      std::signal(SIGINT, SIG_DFL);
+    signal_ = signal;
+    ::sem_post(&is_signalled_);
+  }
+
+  void remove_all_at_signal() {
+    while (::sem_wait(&is_signalled_) != 0)
+      continue;
+    const std::lock_guard guard{mutex};
+    for (auto& [id, api] : clients)
+      if (remove_temporary_job(api, id))
+        break;
+    const int signal = signal_;
+    std::signal(signal, SIG_DFL);
+    std::raise(signal);
+    // Process 1 of a pipeline's container ignores that.
+    constexpr int killed_status_base = 128;
+    std::_Exit(killed_status_base + signal);
+  }
+
+  static inline sem_t is_signalled_;
+  static inline std::atomic<int> signal_;
+};
+
 } // namespace
 
 shim_job::shim_job(deployed_project& project, const site_object& service,
@@ -66,6 +133,9 @@ shim_job::shim_job(deployed_project& project, const site_object& service,
   auto definition = shim_definition(project, service.fields, verb, is_root);
   translator::merge_into(definition.set("id", id_), more);
   api_.repeat_changes();
+  auto& live = live_shim_jobs::instance();
+  const std::lock_guard guard{live.mutex};
+  live.clients.emplace(id_, api_);
   started_ = api_.ask("PUT", "/agora/jobs", definition);
   api_.repeat_under_key();
   if (started_)
@@ -73,14 +143,37 @@ shim_job::shim_job(deployed_project& project, const site_object& service,
 }
 
 shim_job::~shim_job() {
+  auto& live = live_shim_jobs::instance();
+  const std::lock_guard guard{live.mutex};
+  live.clients.erase(id_);
   // If this fails, the task ends by itself, and the job expires.
-  static_cast<void>(api_.ask("DELETE", "/agora/jobs" + id_ + "?force=true"));
+  static_cast<void>(remove_temporary_job(api_, id_));
 }
 
 bool shim_job::is_leftover(const deployed_project& project,
                            const site_object& object) {
   return object.id.starts_with(project.group + shim_job_prefix)
          && project.owns(object);
+}
+
+status shim_job::remove_leftovers(const deployed_project& project) {
+  auto api = project.cluster.scheduler(project.listing.tenant);
+  api.repeat_changes();
+  auto all = api.get_pages(
+    "/agora/jobs?prefix=" + percent_encode(project.group + "/") + "&", "jobs");
+  if (!all)
+    return all.error();
+  auto is_own_console = [&](const std::string& id) {
+    return std::ranges::any_of(project.present, [&](const site_object& object) {
+      return id.starts_with(object.id + console_infix) && project.owns(object);
+    });
+  };
+  for (const auto& job : (*all)["jobs"].items())
+    if (const auto& id = job["id"].text();
+        id.starts_with(project.group + shim_job_prefix) || is_own_console(id))
+      if (auto failed = remove_temporary_job(api, id))
+        return failed;
+  return {};
 }
 
 result<json_value>

@@ -9,6 +9,7 @@ namespace agora::compose {
 /// A job that runs the shim's commands for files in a service's image, for as
 /// long as this object lives. As a task, it has the service's registry login,
 /// policy and user namespace, so `up` needs no right of its own on an agent.
+/// SIGINT, SIGTERM and SIGHUP remove all such jobs before they end the tool.
 class shim_job {
 public:
   /// @param more Is merged into its definition.
@@ -28,6 +29,10 @@ public:
   /// Whether it is such a job of another `up`, which may have been killed.
   static bool is_leftover(const deployed_project& project,
                           const site_object& object);
+
+  /// Removes the project's jobs of this kind and its services' consoles, which
+  /// no listing of its objects has. Their clients may have been killed.
+  static status remove_leftovers(const deployed_project& project);
 
 private:
   const deployed_project& project_;
