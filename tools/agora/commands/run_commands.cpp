@@ -144,14 +144,20 @@ result<std::string> role_of(const tool_settings& settings,
                             const work_settings& work) {
   // A managed scheduler has its role, and its masters, from its parent.
   auto is_managed = agora_environment().contains(managed_id_variable);
-  if (settings.tenant.empty()
-      && (!work.role.empty() || !uses_tls() || is_managed))
+  if (settings.tenant.empty() && (!uses_tls() || is_managed))
     return work.role;
   cluster_client cluster{settings.masters, settings.timeout};
   // A tenant's token has no other role than its own.
   if (auto who = uses_tls() ? own_principal(cluster) : session::Principal{};
       !who)
     return who.error();
+  else if (!who->project().empty())
+    return fail(errc::permission_denied,
+                "this token is only for the project " + who->project()
+                  + "; run the command like one of its services, as in: agora "
+                    "run --like " + who->project() + "/web -- sh");
+  else if (settings.tenant.empty() && !work.role.empty())
+    return work.role;
   else if (settings.tenant.empty()
            || (settings.tenant == who->role() && work.role.empty()))
     return who->role();

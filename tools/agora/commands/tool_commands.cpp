@@ -356,7 +356,7 @@ void tool_commands::add_work() {
              "as Docker names it, or oci:PATH[:TAG] or docker-archive:PATH; "
              "--mem defaults to 128MiB");
   run.option("--like", work.like,
-             "an app, whose image, variables, secrets and network it gets");
+             "an app or a job, whose image, variables, secrets and network it gets");
   run.option("--disk", work.disk, "disk limit; MiB without a unit");
   run.option("--cpus-limit", work.cpus_limit,
              "the most cpus it may use; 0: all that are idle");

@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/container/console_command.hpp"
 
+#include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/job/model/job_codec.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/process/files/file_commands.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"
@@ -11,6 +14,7 @@
 #include <algorithm>
 #include <random>
 #include <thread>
+#include <utility>
 
 namespace agora {
 
@@ -33,6 +37,53 @@ status check_console_flags(const work_settings& work,
       errc::invalid_config,
       "--like goes only with -i, -t, --env, --user, --cpus and --mem");
   return {};
+}
+
+/// A job that idles in a container like that of the job `definition`, as the
+/// route /agora/console makes one for an app.
+result<json_value> console_of_job(json_value definition) {
+  service::findings found;
+  auto original = jobs::read_job(std::move(definition), "", found);
+  if (!found.errors.empty() || !service::has_image(original.task()))
+    return fail(errc::conflict, "Only a job with an image has a console");
+  jobs::Job console;
+  console.set_at_most_once(true);
+  *console.mutable_parameters() = original.parameters();
+  auto& task = *console.mutable_task() = original.task();
+  task.clear_cmd();
+  task.clear_args();
+  for (const auto* word : {files::command_program, files::command_flag, "wait"})
+    task.add_args(word);
+  auto& docker = *task.mutable_container()->mutable_docker();
+  for (auto& parameter : std::exchange(*docker.mutable_parameters(), {}))
+    if (parameter.key() != "entrypoint")
+      *docker.add_parameters() = std::move(parameter);
+  auto& entrypoint = *docker.add_parameters();
+  entrypoint.set_key("entrypoint");
+  entrypoint.set_value("");
+  task.clear_init();
+  task.clear_port_definitions();
+  task.clear_require_ports();
+  task.clear_labels();
+  task.clear_preemptible();
+  task.clear_priority();
+  // It must start while the apps that the job waits for are down.
+  if (task.has_docker_rules())
+    task.mutable_docker_rules()->Clear();
+  return jobs::write_job(console);
+}
+
+/// The definition of a console like the app or the job `id`.
+result<json_value> console_like(services_client& api, const std::string& id) {
+  auto console = api.get("/agora/console" + percent_encode(id));
+  if (console || code_of(console.error()) != errc::not_found)
+    return console;
+  auto job = api.get("/agora/jobs" + percent_encode(id));
+  if (job)
+    return console_of_job(job->take("definition"));
+  return code_of(job.error()) == errc::not_found
+           ? fail(errc::not_found, "App or job '" + id + "' does not exist")
+           : job.error();
 }
 
 status apply_console_flags(json_value& job, const work_settings& work) {
@@ -118,11 +169,11 @@ result<int> open_console(const tool_settings& settings,
   auto app = work.like.starts_with('/') ? work.like : "/" + work.like;
   services_client api{settings, services};
   api.repeat_changes();
-  auto job = api.get("/agora/console" + percent_encode(app));
+  auto job = console_like(api, app);
   if (auto bad = job ? apply_console_flags(*job, work) : job.error())
     return bad;
   // Below the app's id, it passes each `allow` that names the app.
-  auto id = app + "/_console." + std::to_string(std::random_device{}());
+  auto id = app + console_infix + std::to_string(std::random_device{}());
   job->set("id", id).set("removeAfter", kept_seconds);
   if (auto made = api.ask("PUT", "/agora/jobs", *job); !made)
     return made.error();
