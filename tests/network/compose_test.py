@@ -168,6 +168,31 @@ class ComposeTest(unittest.TestCase):
         self.assertNotIn(CLIENT, inside("db", f"nslookup -type=a {OUTSIDE}"))
         self.type("agora down; agora app destroy /stranger --force")
 
+    def test_names_resolve_at_the_address_of_dockers_resolver(self):
+        self.enter("asks")
+        # A port of the host and an internal network each have their own rules.
+        self.write({
+            "db": {**IDLE, "networks": ["back"], "expose": [8080]},
+            "web": {**IDLE, "networks": ["back", "default"], "x-agora": {
+                "minReadySeconds": 0, "container": {"portMappings": [
+                    {"containerPort": 8080, "hostPort": 0}]}}}},
+            networks={"back": {"internal": True}})
+        self.type("agora up --wait")
+        # A query for the address of `db`, after its length.
+        query = "0014 0001 0100 0001 0000 0000 0000 026462 00 0001 0001"
+        over_tcp = ("printf '" + "".join(
+            f"\\{byte:03o}" for byte in bytes.fromhex(query))
+            + "' | nc 127.0.0.11 53 | tail -c4 | od -An -tu1")
+        for service in "db", "web":
+            inside = f"agora exec /asks/{service} --"
+            usual, = re.findall(r"Address: ([\d.]+)\n", self.type(
+                f"{inside} nslookup -type=a db"))
+            self.assertIn(f"Address: {usual}\n", self.type(
+                f"{inside} nslookup -type=a db 127.0.0.11"))
+            self.assertEqual(usual.split("."), self.type(
+                f"{inside} sh -c {shlex.quote(over_tcp)}").split())
+        self.type("agora down")
+
     def test_refusal_and_dry_run_change_nothing(self):
         self.enter("refused")
         secrets = {"key": {"environment": "HOME"}}

@@ -38,12 +38,15 @@ chain check_guest {{
   type filter hook prerouting priority raw
   # Mapped ports answer on loopback, for which these links route it.
   iifname "{device}" ip daddr 127.0.0.0/8 drop
+  ip daddr {docker_resolver} meta l4proto {{ tcp, udp }} th dport 53 accept
   iif != lo ip saddr @guests ip daddr 127.0.0.0/8 drop
 }}
 chain translate {{
   type nat hook prerouting priority -99
   ip saddr @resolving ip daddr {gateway} meta l4proto {{ tcp, udp }} \
     th dport 53 dnat ip to {gateway} : {resolver}
+  # The cluster network has not translated it, so it would reach the machine.
+  iif != lo ip saddr @guests ip daddr {docker_resolver} drop
   fib daddr type local goto map_port
 }}
 chain translate_own {{
@@ -92,6 +95,7 @@ std::string guest_script(const network::subnet& bridge,
            guest_chains, fmt::arg("device", bridge_device),
            fmt::arg("bridge", bridge.text()),
            fmt::arg("resolver", resolver_port),
+           fmt::arg("docker_resolver", network::ipv4_text(docker_resolver)),
            fmt::arg("gateway",
                     network::ipv4_text(network::gateway_of(bridge.first))));
 }

@@ -19,6 +19,9 @@ inline constexpr uint32_t masqueraded_link_group = 7053;
 /// of all addresses, and only root can take this one.
 inline constexpr uint16_t resolver_port = 653;
 
+/// 127.0.0.11, which configurations written for Docker name as their resolver.
+inline constexpr uint32_t docker_resolver = 0x7f00000b;
+
 /// Who reaches the ports that Agora assigns.
 enum class port_scope : uint8_t {
   open,

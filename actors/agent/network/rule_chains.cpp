@@ -53,8 +53,8 @@ chain check_source {
 chain translate {
   type nat hook prerouting priority dstnat - 5
   iifname != @links accept
-  ip daddr $gateway meta l4proto { tcp, udp } th dport 53 \
-    dnat to $gateway : $resolver
+  ip daddr { $gateway, $docker_resolver } meta l4proto { tcp, udp } \
+    th dport 53 dnat to $gateway : $resolver
   meta mark set ip saddr map @tenants
   meta l4proto { tcp, udp } meta mark . ip daddr . th dport vmap @vips
   ip daddr vmap @services
@@ -252,6 +252,7 @@ std::string table_script(const node_layout& layout) {
   define("machine", ipv4_text(layout.machine.address));
   define("port", layout.port);
   define("resolver", resolver_port);
+  define("docker_resolver", ipv4_text(firewall::docker_resolver));
   define("tunnel", fmt::format("\"{}\"", tunnel_device));
   define("wireguard", fmt::format("\"{}\"", layout.wireguard_device()));
   define("bridge_link", fmt::format("\"{}\"", firewall::bridge_device));

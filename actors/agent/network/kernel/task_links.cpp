@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/agent/network/kernel/task_links.hpp"
 
+#include "actors/agent/firewall/rule_settings.hpp"
 #include "actors/agent/network/kernel/netlink_socket.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/process/cgroup_files.hpp"
@@ -10,6 +11,7 @@
 
 #include <arpa/inet.h>
 #include <linux/if_link.h>
+#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
@@ -41,11 +43,20 @@ public:
     // nop
   }
 
-  void set_up() {
+  /// @param routes_loopback Whether addresses of 127.0.0.0/8 may pass it.
+  void set_up(bool routes_loopback = false) {
     ifinfomsg link{};
     link.ifi_index = static_cast<int>(index_);
     link.ifi_flags = link.ifi_change = IFF_UP;
-    kernel_.begin(RTM_NEWLINK, 0, link);
+    auto* request = kernel_.begin(RTM_NEWLINK, 0, link);
+    if (routes_loopback) {
+      auto* families = mnl_attr_nest_start(request, IFLA_AF_SPEC);
+      auto* family = mnl_attr_nest_start(request, AF_INET);
+      auto* settings = mnl_attr_nest_start(request, IFLA_INET_CONF);
+      mnl_attr_put_u32(request, IPV4_DEVCONF_ROUTE_LOCALNET, 1);
+      for (auto* nest : {settings, family, families})
+        mnl_attr_nest_end(request, nest);
+    }
     send();
   }
 
@@ -66,11 +77,12 @@ public:
 
   /// @param gateway, source 0: none.
   /// @param flags NLM_F_REPLACE or NLM_F_EXCL.
-  void add_route(const subnet& to, ipv4 gateway, ipv4 source, int flags) {
+  void add_route(const subnet& to, ipv4 gateway, ipv4 source, int flags,
+                 uint8_t table = RT_TABLE_MAIN) {
     rtmsg route{};
     route.rtm_family = AF_INET;
     route.rtm_dst_len = static_cast<uint8_t>(to.prefix);
-    route.rtm_table = RT_TABLE_MAIN;
+    route.rtm_table = table;
     route.rtm_protocol = RTPROT_BOOT;
     route.rtm_scope = gateway != 0 ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
     route.rtm_type = RTN_UNICAST;
@@ -157,11 +169,16 @@ int set_up_task_end(const task_link& link) {
   run_within(link.space, [&] {
     auto gateway = gateway_of(link.own.first);
     link_end end{link.interface};
-    end.set_up();
+    end.set_up(true);
     end.add_address(link.address, link.own);
     end.add_route({gateway, 32}, 0, link.address, NLM_F_EXCL);
     end.add_route(link.own, gateway, link.address, NLM_F_EXCL);
     end.add_route(link.routed, gateway, 0, NLM_F_EXCL);
+    // Docker's resolver address leads to the machine, whose rules translate it.
+    // So the task needs no rules of its own. The route must be in the table of
+    // 127.0.0.0/8, which is searched first.
+    end.add_route({firewall::docker_resolver, 32}, gateway, link.address,
+                  NLM_F_REPLACE, RT_TABLE_LOCAL);
     error = end.error();
   });
   return error;
