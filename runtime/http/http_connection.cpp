@@ -121,6 +121,11 @@ void http_connection::begin_body() {
           || ascii_lower(head[http::field::content_type]) != streamed))
     return on_body({});
   parser_->body_limit(UINT64_MAX);
+  // Clients of the other streams send heartbeats.
+  constexpr std::chrono::minutes silence_limit{10};
+  part_timeout_ = is_upload(head, server_.options)
+                    ? server_.options.upload_timeout
+                    : silence_limit;
   // Beast reads only what the buffer holds already, which is 512 bytes.
   input_.max_size(std::max<size_t>(input_.max_size(), 64 << 10));
   input_.reserve(input_.max_size());
@@ -131,12 +136,21 @@ void http_connection::begin_body() {
 void http_connection::read_part(
   std::shared_ptr<std::promise<std::string>> part) {
   wanted_part_ = std::move(part);
+  expire_after(part_timeout_);
   on_part({});
 }
 
+void http_connection::pace_upload(size_t bytes) {
+  const auto& options = server_.options;
+  auto left = timer_.expiry() - std::chrono::steady_clock::now();
+  const std::chrono::microseconds earned{bytes * 1'000'000
+                                         / options.upload_bytes_per_second};
+  part_timeout_
+    = std::min(std::chrono::floor<std::chrono::milliseconds>(left + earned),
+               options.upload_timeout);
+}
+
 void http_connection::on_part(error_code error) {
-  // Clients of such streams send heartbeats.
-  constexpr std::chrono::minutes silence_limit{10};
   if (error || !wanted_part_)
     return close();
   auto& body = parser_->get().body();
@@ -147,12 +161,13 @@ void http_connection::on_part(error_code error) {
   auto takes_more
     = body.size() < part_bytes && socket_.available(error) >= arrived_bytes;
   if ((!body.empty() && !takes_more) || parser_->is_done()) {
+    if (is_upload(parser_->get(), server_.options))
+      pace_upload(body.size());
     // The handler may take long to pass it on. The timer keeps this alive.
     expire_after(std::chrono::hours{24});
     return std::exchange(wanted_part_, nullptr)
       ->set_value(std::exchange(body, {}));
   }
-  expire_after(silence_limit);
   http::async_read_some(stream_, input_, *parser_,
                         then(&http_connection::on_part));
 }

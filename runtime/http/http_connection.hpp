@@ -164,6 +164,8 @@ private:
   void begin_body();
   void on_body(error_code error);
   void on_part(error_code error);
+  /// Sets `part_timeout_` after a part of an upload has arrived.
+  void pace_upload(size_t bytes);
   void dispatch();
   void on_written(error_code error);
   void discard_input(error_code error);
@@ -222,6 +224,8 @@ private:
   bool complete_ = false;
   std::array<char, 1024> discarded_{};
   std::shared_ptr<std::promise<std::string>> wanted_part_;
+  /// How long the client may take for the next part of a streamed body.
+  std::chrono::milliseconds part_timeout_{};
   std::shared_ptr<void> room_guard_;
   std::shared_ptr<void> close_guard_;
   std::unique_ptr<tunnel> tunnel_;

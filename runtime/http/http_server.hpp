@@ -103,6 +103,10 @@ struct http_server_options {
   /// that declares more than `upload_bytes` is refused.
   std::string upload_prefix;
   size_t upload_bytes = 0;
+  /// An upload holds one of its handler's few places. So it is closed once it
+  /// has fallen `upload_timeout` behind this rate; being ahead earns nothing.
+  size_t upload_bytes_per_second = size_t{10} << 10;
+  std::chrono::milliseconds upload_timeout{60'000};
   /// A client without a credential may send a body, of up to `header_bytes`, to
   /// the targets that begin with this; empty for none.
   std::string login_prefix;

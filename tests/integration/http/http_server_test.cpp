@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <future>
+#include <semaphore>
 
 namespace agora {
 namespace {
@@ -111,6 +112,30 @@ TEST_F(HttpServerTest, AResponseDoesNotWaitForTheRequestBehindIt) {
     std::string status(12, 0);
     ::recv(client.get(), status.data(), status.size(), MSG_WAITALL);
     EXPECT_EQ(status, "HTTP/1.1 204") << next;
+  }
+}
+
+TEST_F(HttpServerTest, ClosesAnUploadThatStallsOrTrickles) {
+  options.upload_prefix = "/";
+  options.upload_bytes = 1'000'000;
+  options.upload_timeout = 200ms;
+  auto is_whole = std::make_shared<std::future<bool>>();
+  std::binary_semaphore has_begun{0};
+  start(
+    [is_whole, &has_begun](const http_request&, const http_reply_ptr& reply) {
+      *is_whole = std::async(std::launch::async, [reply] {
+        while (reply->read_body())
+          continue;
+        return reply->is_open();
+      });
+      has_begun.release();
+    });
+  for (const std::string drop : {"", "x"}) {
+    auto client = send_raw("PUT / HTTP/1.1\r\nContent-Length: 999999\r\n\r\nx");
+    has_begun.acquire();
+    while (is_whole->wait_for(10ms) == std::future_status::timeout)
+      ::send(client.get(), drop.data(), drop.size(), MSG_NOSIGNAL);
+    EXPECT_FALSE(is_whole->get());
   }
 }
 
