@@ -27,6 +27,8 @@ namespace {
 
 constexpr uint64_t image_references_limit = 10'000;
 
+constexpr const char* successor_lease = "next-image";
+
 std::string digest_in(const fs::path& reference) {
   auto text = read_small_file(reference);
   return text.substr(0, text.find('\n'));
@@ -206,6 +208,15 @@ bool image_cache::lease(const std::string& name, const std::string& key) const {
   return !digest.empty() && !insert({}, digest, name, key);
 }
 
+void image_cache::share_lease(const std::string& key,
+                              const std::string& holder) const {
+  auto link = containers_ / holder / successor_lease;
+  // A failure risks only a second pull.
+  std::error_code ignored;
+  fs::remove(link, ignored);
+  fs::copy_symlink(lease_of(key), link, ignored);
+}
+
 void image_cache::remember(const std::string& name,
                            const std::string& digest) const {
   auto guard = lock_all(LOCK_SH);
@@ -308,8 +319,9 @@ void image_cache::evict(uint64_t bytes, const fs::path& trash) const {
   std::error_code ignored;
   std::set<fs::path> leased;
   for (const auto& container : fs::directory_iterator{containers_, ignored})
-    leased.insert(
-      fs::read_symlink(container.path() / "image", ignored).filename());
+    for (const auto* link : {"image", successor_lease})
+      leased.insert(
+        fs::read_symlink(container.path() / link, ignored).filename());
   std::vector<cache_entry> images;
   std::map<fs::path, image_room> rooms;
   std::map<std::string, uint64_t> sizes;

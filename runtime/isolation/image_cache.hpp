@@ -23,6 +23,7 @@ namespace agora {
 ///   WORK_DIR/images/staging/KEY        what a fetcher is working on
 ///   WORK_DIR/containers/KEY/image      a link that keeps the image from
 ///   eviction
+///   WORK_DIR/containers/KEY/next-image    the same for its successor's image
 ///
 /// An image appears by a rename, so it is whole or absent. It is stored once,
 /// but a role reaches it only by its own references, and gets those only by
@@ -65,6 +66,10 @@ public:
 
   /// Gives the container the image of that name. False if there is none.
   bool lease(const std::string& name, const std::string& key) const;
+
+  /// Lets the container `holder` keep the image of `key` from eviction too, in
+  /// place of the one that it has held so far.
+  void share_lease(const std::string& key, const std::string& holder) const;
 
   void remember(const std::string& name, const std::string& digest) const;
 

@@ -25,6 +25,7 @@ BACKUP = TESTS / "compatibility/health/pinned-1.backup"
 
 class ReleasesTest(ContainerTest):
     has_services = True
+    agent_flags = ("--image-cache-size", "12MiB")
 
     def setUp(self):
         self.address = self.cluster.reserve()
@@ -113,6 +114,27 @@ class ReleasesTest(ContainerTest):
         self.assertEqual(tool.wait(100), 0)
         self.assertEqual(self.builds(), ["two"])
         eventually(lambda: not list(self.work_dir.glob("containers/*-next-*")))
+
+    def test_a_successors_image_is_not_evicted_before_it_starts(self):
+        volumes = {"/data": "1MiB"}
+        # The old instance stops only once the test lets it.
+        self.release(volumes=volumes, taskKillGracePeriodSeconds=100, cmd=(
+            "trap 'touch /data/stopping' TERM; httpd -p 8080; "
+            "until [ -e /data/may-stop ]; do sleep 0.1; done"))
+        image = write_layout(self.files / "successor", [entry("successor")],
+                             Cmd=["httpd", "-f", "-p", "8080"])
+        tool = self.spawn("app", "deploy", "-", "--wait")
+        json.dump({"id": "/web", "image": image, "port": 8080, "cpus": 0.1,
+                   "minReadySeconds": 0, "volumes": volumes}, tool.stdin)
+        tool.stdin.close()
+        stopping, = eventually(
+            lambda: list(self.work_dir.glob("volumes/**/stopping")))
+        for name in "abc":
+            self.agora("run", "--image", write_layout(
+                self.files / name, [entry(name, bytes(4 << 20))]), "--", "true")
+        self.assertTrue(list(self.work_dir.glob("images/*/*/*/successor")))
+        stopping.with_name("may-stop").touch()
+        self.assertEqual(tool.wait(100), 0)
 
     def test_a_mistyped_image_stops_no_app_with_a_volume(self):
         volumes = {"/data": "1MiB"}

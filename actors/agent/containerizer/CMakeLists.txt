@@ -12,5 +12,5 @@ agora_library(actors/agent/containerizer ACTORS
           process_changes.cpp sandbox_preparation.cpp volume_locks.cpp
           app_commands.cpp csi_volumes.cpp backup_tasks.cpp usage/lending.cpp
           usage/lending_policy.cpp usage/use_meter.cpp usage/use_reports.cpp
-  DEPENDS agora::history_proto
+  DEPENDS agora::history_proto agora::runtime_isolation
           agora::runtime_backup agora::actors_agent_csi agora::actors_agent_disks)

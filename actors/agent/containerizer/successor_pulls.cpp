@@ -3,6 +3,7 @@
 #include "actors/agent/containerizer/successor_pulls.hpp"
 
 #include "actors/agent/containerizer/launch_progress.hpp"
+#include "runtime/isolation/image_cache.hpp"
 
 namespace agora {
 
@@ -45,8 +46,8 @@ void begin_pull(containerizer_ptr self, held_container& running,
   start.command.set_user("0:0");
   start.secrets = std::make_shared<session::LaunchSecrets>(
     std::move(*order.mutable_secrets()));
-  auto pull = running.pull
-    = std::make_shared<image_pull>(image_pull{id, std::move(report)});
+  auto pull = running.pull = std::make_shared<image_pull>(
+    image_pull{running.what.container, id, std::move(report)});
   auto ended = [self, pull](const status&) {
     pull_ended(self, *pull);
   };
@@ -91,6 +92,9 @@ void finish_pull(containerizer_ptr self, held_container& puller) {
   auto& result = *puller.pull->report.mutable_result();
   result.set_state(v1::ImagePull::PULLED);
   result.clear_message();
+  // The puller's lease ends now, and the successor may start much later.
+  image_cache{self->state.options.work_dir}.share_lease(
+    puller.pull->puller.text(), puller.pull->running.text());
   if (puller.what.config->options.resolves_tag)
     result.set_image_digest(
       self->state.options.host->resolved_digest(puller.what.container));

@@ -11,6 +11,7 @@ namespace agora {
 
 /// The running container and the one that pulls for it share this.
 struct image_pull {
+  container_id running;
   container_id puller;
   session::TaskImagePull report;
 };
