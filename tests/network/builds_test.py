@@ -76,6 +76,7 @@ class BuildsTest(unittest.TestCase):
 
     def enter(self, project, files):
         self.directory = self.host.disk / project
+        self.directory.mkdir(exist_ok=True)
         self.write(files)
 
     def write(self, files):
@@ -247,14 +248,29 @@ class BuildsTest(unittest.TestCase):
             "agora run --image builder.agora.invalid/buildah "
             "-- ls /usr/share/doc"))
 
-    def test_a_service_with_an_image_is_built_only_on_request(self):
+    def test_a_service_with_an_image_stays_on_its_build(self):
+        service = {"image": f"{REGISTRY}/$NAME", "command": "sleep 900",
+                   "stop_grace_period": "0s", "x-agora": {"minReadySeconds": 0}}
         self.enter("both", {
-            "Dockerfile": f"{BASE}\nRUN touch /built", "compose.yaml": {
-                "services": {"web": {"build": ".", "image": f"{REGISTRY}/base",
-                                     "command": "sleep 900", "init": True}}}})
-        self.assertIn("--build", self.type("agora up --wait"))
-        self.type("agora exec /both/web -- ls /built", 1)
-        self.type("agora up --build --wait; agora exec /both/web -- ls /built")
+            "Dockerfile": f"{BASE}\nCOPY built /\nVOLUME /kept", "built": "one",
+            "compose.yaml": {"services": {
+                "web": {**service, "build": "."},
+                "worker": {**service, "image": f"{REGISTRY}/$NAME:latest"}}}})
+
+        def release(name, flags=""):
+            self.type(f"NAME={name} agora up --wait {flags}")
+            return [self.type(f"agora exec /both/{name} -- cat /built "
+                              "2>/dev/null || :") for name in ("web", "worker")]
+
+        self.assertEqual(release("missing"), ["one", "one"])
+        self.assertIn("nothing to change", self.type("NAME=missing agora up"))
+        # Another name is looked up anew, and this one exists.
+        self.assertEqual(release("base", "--force"), ["", ""])
+        self.assertIn("--build", self.type("NAME=base agora up"))
+        self.assertEqual(release("base", "--build"), ["one", "one"])
+        self.write({"built": "two"})
+        self.assertEqual(release("base"), ["two", "two"])
+        self.type("agora down -v -p both")
 
     def test_bad_input_is_refused_before_any_upload(self):
         self.enter("large", {"Dockerfile": BASE, "videos/a": "", "src/a": ""})
@@ -297,18 +313,45 @@ class BuildsTest(unittest.TestCase):
         self.type("agora project rollback litter --wait")
         self.assertEqual(self.page(), "old")
 
-    def test_an_interrupted_build_ends_and_spoils_no_later_one(self):
-        self.enter("cut", {"Dockerfile": f"{BASE}\nRUN echo begun; sleep 901"})
-        self.type("agora up >../cut.log 2>&1 & echo $! >../cut.pid")
+    def cancel_build(self, signal):
+        """Returns when `up` and its step have ended."""
+        self.write({"Dockerfile": f"{BASE}\nRUN echo begun; sleep 901"})
+        self.type(": >../cut.log; "
+                  "agora up >../cut.log 2>&1 & echo $! >../cut.pid")
         wait("it runs", lambda: "\nbegun" in self.type("cat ../cut.log"))
-        self.type("kill -9 $(cat ../cut.pid)")
-        wait("it has ended", lambda: "sleep 901" not in self.type("ps ax"))
+        self.type(f"kill -{signal} $(cat ../cut.pid)")
+        wait("up has ended", lambda: not self.type(
+            "ps -o stat= -p $(cat ../cut.pid) | grep -v Z || :"))
+        wait("the step has ended",
+             lambda: "sleep 901" not in self.type("ps ax"))
+
+    def test_a_cancelled_up_leaves_no_builder(self):
+        def builders():
+            return self.type("ps ax | grep -e '--files wai[t]' || :")
+
+        self.enter("gone", {})
+        for signal in "TERM", "HUP":
+            self.cancel_build(signal)
+            self.assertNotIn("/gone/", self.type("agora job list"))
+            wait("the builder has ended", lambda: not builders())
+        self.cancel_build("KILL")
+        # A zombie would keep the builder from ending by itself.
+        wait("buildah is reaped", lambda: "buildah" not in self.type(
+            "ps ax -o comm"))
+        self.assertTrue(builders())
+        self.type("agora down --wait-timeout 60s")
+        self.assertFalse(builders())
+
+    def test_an_interrupted_build_ends_and_spoils_no_later_one(self):
+        self.enter("cut", {})
+        self.cancel_build("KILL")
         # After this failure, buildah leaves its container in the cache.
         self.write({"Dockerfile": f"{BASE}\nRUN true\nNONSENSE x"})
         self.type("agora up", 1)
         self.write({"Dockerfile": SERVER, "index.html": "whole"})
         self.type("agora up --domain cut.example --wait")
         self.assertEqual(self.page(), "whole")
+        self.type("agora down")
 
     def test_a_stored_image_of_the_first_release_runs(self):
         self.enter("stored", {"app.json": {
@@ -319,6 +362,7 @@ class BuildsTest(unittest.TestCase):
             tar xf {STORED} -C /srv/data/local/master
             agora app scale /stored 1 --wait; agora cp /stored:/page .""")
         self.assertEqual(self.type("cat page"), "kept")
+        self.type("agora app destroy /stored --wait")
 
     def test_a_cache_beyond_the_limit_is_removed(self):
         self.enter("hoard", {"Dockerfile": SERVER + """RUN \\

@@ -143,6 +143,22 @@ class KeptImagesTest(unittest.TestCase):
         self.assertEqual(self.status_of("b", "POST", "/agora/images", {
             "role": "a", "name": "own/web", "source": "x"}), 403)
 
+    def test_each_service_is_built_where_it_may_run(self):
+        hosts = dict(zip("ab", self.site.masters))
+        folder = self.site.directory / "placed"
+        for name in hosts:
+            (folder / name).mkdir(parents=True)
+            (folder / name / f"source-of-{name}").touch()
+            (folder / name / "Dockerfile").write_text(SERVER)
+        (folder / "compose.yaml").write_text(json.dumps({"services": {
+            name: {"build": name, "scale": 0, "deploy": {"placement": {
+                "constraints": [f"node.hostname == {host.address}"]}}}
+            for name, host in hosts.items()}}))
+        self.release("placed", "")
+        for name, host in hosts.items():
+            until("its cache has the sources", lambda: list(host.data.glob(
+                f"agent/builds/*/sources/*/*/source-of-{name}")))
+
     def test_the_loss_of_the_builder_loses_no_image_and_stops_no_release(self):
         said = self.release("lost", "one")
         first = self.image_of("/lost/web").rpartition(":")[2]

@@ -30,6 +30,8 @@ struct build_context {
   std::string network = "bridge";
   /// The base images that this network does not reach, so the agent pulls them.
   std::set<std::string> pulled_images = {};
+  /// Those of its service, which include the `platform`.
+  json_value constraints = {};
 
   /// Opens the local file of an entry; negative with errno.
   [[nodiscard]] int open_file(const files::tree_entry& entry) const;

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/cluster_builder.hpp"
 
+#include "actors/frameworks/definition/launch/task_needs.hpp"
+#include "actors/frameworks/job/model/job_codec.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/built_images.hpp"
@@ -77,7 +79,48 @@ files::failure send_sources(int stream, const build_context& context) {
   return {};
 }
 
+kit::constraint_matcher matcher_of_constraints(const json_value& constraints) {
+  service::findings ignored;
+  auto job = jobs::read_job(json_object{{"id", "/build"},
+                                        {"cmd", "true"},
+                                        {"constraints", constraints.items()}},
+                            "", ignored);
+  return kit::constraint_matcher{service::constraints_of(job.task())};
+}
+
 } // namespace
+
+std::set<std::string> suitable_builders(const session::AgentList& agents,
+                                        const json_value& constraints) {
+  const auto matcher = matcher_of_constraints(constraints);
+  auto is_allowed = [&](const session::AgentSummary& agent) {
+    auto place = kit::bare_offer(agent.info());
+    place.mutable_features()->set_architecture(
+      agent.isolation().architecture());
+    place.mutable_features()->set_cgroups(agent.isolation().cgroups());
+    return matcher.first_violated(place) < 0;
+  };
+  std::set<std::string> architectures;
+  for (const auto& agent : agents.agents())
+    if (is_allowed(agent))
+      architectures.insert(agent.isolation().architecture());
+  std::set<std::string> allowed;
+  std::set<std::string> similar;
+  std::set<std::string> all;
+  for (const auto& agent : agents.agents()) {
+    const auto& support = agent.isolation();
+    if (agent.state() != "attached"
+        || std::ranges::count(support.features(), builds_feature) == 0)
+      continue;
+    const auto& host = agent.info().hostname();
+    all.insert(host);
+    if (architectures.contains(support.architecture()))
+      similar.insert(host);
+    if (is_allowed(agent))
+      allowed.insert(host);
+  }
+  return !allowed.empty() ? allowed : !similar.empty() ? similar : all;
+}
 
 cluster_builder::cluster_builder(deployed_project& project, uint32_t memory_mib,
                                  const site_object& login_of,
@@ -113,19 +156,16 @@ result<std::string> cluster_builder::publish(const json_value& request) {
 }
 
 /// The first is always the same for a project, and so has its cache.
-result<std::vector<std::string>> cluster_builder::choose_hosts() {
+result<std::vector<std::string>>
+cluster_builder::choose_hosts(const json_value& constraints) {
   std::map<std::string, std::string> ranked;
   do {
     auto all = project_.cluster.list_agents();
     if (!all)
       return all.error();
-    for (const auto& one : all->agents()) {
-      const auto& host = one.info().hostname();
-      if (one.state() == "attached"
-          && std::ranges::count(one.isolation().features(), builds_feature) > 0)
-        ranked[sha256_of(join_words({project_.role(), project_.group, host}))]
-          = host;
-    }
+    for (const auto& host : suitable_builders(*all, constraints))
+      ranked[sha256_of(join_words({project_.role(), project_.group, host}))]
+        = host;
   } while (ranked.empty() && project_.cluster.pause_for_startup());
   if (ranked.empty())
     return fail(errc::not_found,
@@ -173,16 +213,13 @@ cluster_builder::start_job(const std::vector<std::string>& hosts,
                                           : preferred_host_timeout);
 }
 
-status cluster_builder::start() {
+status cluster_builder::start(std::vector<std::string> hosts) {
   constexpr size_t hosts_limit = 32;
-  auto hosts = choose_hosts();
-  if (!hosts)
-    return hosts.error();
-  hosts->resize(std::min(hosts->size(), hosts_limit));
-  auto run = start_job({hosts->front()}, hosts->size() == 1);
+  hosts.resize(std::min(hosts.size(), hosts_limit));
+  auto run = start_job({hosts.front()}, hosts.size() == 1);
   if (!run && code_of(run.error()) != errc::permission_denied
-      && hosts->size() > 1)
-    run = start_job({hosts->begin() + 1, hosts->end()}, true);
+      && hosts.size() > 1)
+    run = start_job({hosts.begin() + 1, hosts.end()}, true);
   if (!run)
     return fail(code_of(run.error()),
                 "the build cannot start: " + text_of(run.error())
@@ -243,10 +280,15 @@ result<std::string> cluster_builder::image_for(const build_context& context) {
   auto image = publish(request);
   if (!image || (!image->empty() && !context.is_volatile))
     return image;
+  auto hosts = choose_hosts(context.constraints);
+  if (!hosts)
+    return hosts.error();
   // A build must not inherit the host's network from an earlier one.
-  if (std::exchange(network_, context.network) != context.network)
+  if (std::exchange(network_, context.network) != context.network
+      || (container_
+          && std::ranges::count(*hosts, container_->agent.host) == 0))
     container_.reset();
-  if (auto failed = container_ ? status{} : start())
+  if (auto failed = container_ ? status{} : start(std::move(*hosts)))
     return failed;
   print_site_messages("building ",
                       {"/" + name + " on " + container_->agent.host});

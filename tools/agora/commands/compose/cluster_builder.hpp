@@ -8,8 +8,15 @@
 
 namespace agora::compose {
 
+/// The hosts that should build for a service with these constraints: those on
+/// which it may run, else those with the architecture of such a host, else all
+/// that can build. An image runs only on the architecture that has built it.
+std::set<std::string> suitable_builders(const session::AgentList& agents,
+                                        const json_value& constraints);
+
 /// Builds a project's images in the cluster, one after the other, in one job
-/// that starts with the first build, and again for one with another network.
+/// that starts with the first build, and again for one that needs another
+/// network or host.
 /// The builder has no credential: the leader fetches each image from its agent,
 /// with the caller's rights.
 class cluster_builder {
@@ -36,10 +43,10 @@ public:
 private:
   [[nodiscard]] json_value lookup_of(const build_context& context) const;
   result<std::string> publish(const json_value& request);
-  result<std::vector<std::string>> choose_hosts();
+  result<std::vector<std::string>> choose_hosts(const json_value& constraints);
   result<json_value> start_job(const std::vector<std::string>& hosts,
                                bool is_last_try);
-  status start();
+  status start(std::vector<std::string> hosts);
   result<std::string> build(int stream, const build_context& context,
                             json_value request);
 

@@ -7,7 +7,9 @@
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/commands/compose/cluster_builder.hpp"
 #include "tools/agora/commands/compose/image_builder.hpp"
+#include "tools/agora/commands/compose/project_rules.hpp"
 #include "tools/agora/commands/compose/release_client.hpp"
+#include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <algorithm>
@@ -18,6 +20,57 @@ namespace {
 
 /// On an app: the SERVICE=NAME of each --domain, with spaces between them.
 constexpr const char* domains_label = "compose.domains";
+
+/// On a built service: the `image` for which its build stands. Docker tags its
+/// build with that name, and runs it until the file names another.
+constexpr const char* built_as_label = "compose.builtAs";
+
+/// "shop:latest" for "shop".
+std::string with_default_tag(const std::string& image) {
+  return image.empty()
+             || image.find(':', image.rfind('/') + 1) != std::string::npos
+           ? image
+           : image + ":latest";
+}
+
+const site_object* deployed_service(const deployed_project& project,
+                                    const image_request& request) {
+  const auto* app = project.find("app", "/" + request.name);
+  return app != nullptr ? app : project.find("job", "/" + request.name);
+}
+
+site_object& wanted_service(translation& site, const image_request& request) {
+  return *std::ranges::find_if(site.objects, [&](const site_object& object) {
+    return (object.kind == "app" || object.kind == "job")
+           && object.id == "/" + request.name;
+  });
+}
+
+/// What is known of the `image` of a service that has `build` too.
+enum class image_source : uint8_t { build, registry, unknown };
+
+/// @param old The service as it is deployed, or null.
+image_source source_of_image(const std::string& image,
+                             const std::string& pull_policy,
+                             const site_object* old) {
+  if (pull_policy == "build" || pull_policy == "never")
+    return image_source::build;
+  if (old == nullptr)
+    return image_source::unknown;
+  const auto& labels = old->fields["labels"];
+  const auto& last = old->fields["container"]["docker"]["image"].text();
+  auto was_built = labels[built_as_label].is_null()
+                     ? is_built_image(last)
+                     : labels[built_as_label].text() == with_default_tag(image);
+  if (was_built)
+    return pull_policy == "always" ? image_source::unknown
+                                   : image_source::build;
+  // A job's image is followed by its digest.
+  return (last + "@").starts_with(image + "@")
+             && labels[unknown_image_label].is_null()
+           ? image_source::registry
+           : image_source::unknown;
+}
 
 status check_registry(const std::string& registry) {
   // buildah would take any other first part for an account at Docker Hub.
@@ -57,7 +110,9 @@ site_object service_for_builder(const translation& site) {
 void project_builds::use_image(const image_request& request,
                                const std::string& image) {
   for (const auto& one : site.objects)
-    if (!request.image.empty() && one.fields["image"].text() == request.image
+    if (!request.image.empty()
+        && with_default_tag(one.fields["image"].text())
+             == with_default_tag(request.image)
         && std::ranges::count(site.builds, one.id.substr(1),
                               &image_request::name)
              == 0)
@@ -98,35 +153,81 @@ status project_builds::take_released_images() {
   return {};
 }
 
-status project_builds::assume() {
-  if (!flags.release.images_from.empty()) {
-    site.builds.clear();
-    return take_released_images();
-  }
-  std::erase_if(site.builds, [&](const image_request& request) {
-    if (!flags.registry.empty() || flags.build || request.image.empty())
-      return false;
-    model_path path{"services", request.service, "build"};
-    site.findings.push_back({source.place_of(path), join_words(path, "."),
-                             "nothing is built, since it has an image",
-                             "give --build"});
-    return true;
-  });
+/// Which of the `image`s beside a `build` name its result, with their tags. As
+/// in Docker, a registry is asked only about a name that is new.
+std::set<std::string> project_builds::names_to_build() const {
+  std::set<std::string> names;
+  site_objects undecided;
   for (const auto& request : site.builds) {
+    if (request.image.empty())
+      continue;
+    auto known = source_of_image(
+      request.image,
+      source.project["services"][request.service]["pull_policy"].text(),
+      deployed_service(project, request));
+    if (flags.build || !flags.registry.empty() || known == image_source::build)
+      names.insert(with_default_tag(request.image));
+    else if (known == image_source::unknown)
+      undecided.push_back(wanted_service(site, request));
+  }
+  std::erase_if(undecided, [&](const site_object& service) {
+    return names.contains(with_default_tag(service.fields["image"].text()));
+  });
+  if (!project.settings.dry_run && !site.needs_decision())
+    for (const auto& image : missing_images(project, undecided)) {
+      print_site_messages("", {image + " cannot be pulled, so it is built"});
+      names.insert(with_default_tag(image));
+    }
+  return names;
+}
+
+void project_builds::choose_images() {
+  const auto names = names_to_build();
+  for (const auto& request : site.builds) {
+    if (!request.image.empty()
+        && !names.contains(with_default_tag(request.image)))
+      continue;
     auto image = (flags.registry.empty() ? std::string{built_image_prefix}
                                          : flags.registry + "/")
                  + request.name;
-    for (const auto* kind : {"app", "job"})
-      if (const auto* old = project.find(kind, "/" + request.name))
-        if (const auto& last = old->fields["container"]["docker"]["image"];
-            last.text().starts_with(image + "@"))
-          image = last.text();
+    if (const auto* old = deployed_service(project, request))
+      if (const auto& last = old->fields["container"]["docker"]["image"];
+          last.text().starts_with(image + "@"))
+        image = last.text();
     use_image(request, image);
+  }
+}
+
+status project_builds::assume() {
+  if (!flags.release.images_from.empty()) {
+    site.builds.clear();
+    return images.empty() ? take_released_images() : status{};
   }
   if (!flags.registry.empty() && flags.build_mem > 0)
     return fail(errc::invalid_config,
                 "--build-mem is for builds in the cluster, not for --registry");
-  return flags.registry.empty() ? status{} : check_registry(flags.registry);
+  if (auto bad
+      = flags.registry.empty() ? status{} : check_registry(flags.registry))
+    return bad;
+  if (project.options.awaits_image_volumes)
+    choose_images();
+  std::erase_if(site.builds, [&](const image_request& request) {
+    if (images.contains("/" + request.name))
+      return false;
+    model_path path{"services", request.service, "build"};
+    site.findings.push_back({source.place_of(path), join_words(path, "."),
+                             "nothing is built if its image can be pulled",
+                             "give --build"});
+    return true;
+  });
+  for (const auto& request : site.builds)
+    if (!request.image.empty()) {
+      auto& fields = wanted_service(site, request).fields;
+      json_value labels = fields["labels"].members();
+      fields.set("labels",
+                 labels.set(built_as_label, with_default_tag(request.image)));
+    }
+  return {};
 }
 
 status project_builds::build_for_registry() {
@@ -150,6 +251,7 @@ status project_builds::build() {
     auto context = read_build_context(source, request, project.settings.pull);
     if (!context)
       return about_build(request, context.error());
+    context->constraints = wanted_service(site, request).fields["constraints"];
     contexts.push_back(std::move(*context));
   }
   std::optional<cluster_builder> builder{std::in_place, project,

@@ -16,8 +16,9 @@ struct project_builds {
   /// By the id of an app or a job: what replaces its `image`.
   std::map<std::string, std::string>& images;
 
-  /// Until the build, the images that are deployed stand in for its results. It
-  /// removes the requests that will not be built from `site`.
+  /// Removes the requests that will not be built from `site`, and labels the
+  /// others' services. Call it for each translation; the first one decides.
+  /// Until the build, the images that are deployed stand in for its results.
   status assume();
 
   /// Fills in `images`, and loads the project again if it has built any.
@@ -25,6 +26,8 @@ struct project_builds {
 
 private:
   status take_released_images();
+  [[nodiscard]] std::set<std::string> names_to_build() const;
+  void choose_images();
   void use_image(const image_request& request, const std::string& image);
   status build_for_registry();
 };

@@ -4,6 +4,7 @@
 
 #include "runtime/contract/codes.hpp"
 #include "runtime/resources/named_volumes.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
@@ -32,18 +33,65 @@ bool is_inspected(const deployed_project& project, const site_object& app) {
               == app.fields["image"].text();
 }
 
+/// Whether a volume would move the app from the role * to that of volumes.
+bool changes_role_with_volume(const deployed_project& project,
+                              const site_object& app) {
+  const auto& role = app.fields["role"];
+  return (role.is_null() || role.text() == "*") && project.role() == "*"
+         && project.listing.tenant.empty();
+}
+
 /// The role that the app gets, whose policy may alone allow its image.
 json_value role_of(const deployed_project& project, const site_object& app) {
-  const auto& role = app.fields["role"];
   auto is_shared = [](const json_value& mount) {
     return !mount["shared"].is_null();
   };
-  return (role.is_null() || role.text() == "*") && project.role() == "*"
-             && project.listing.tenant.empty()
+  return changes_role_with_volume(project, app)
              && std::ranges::any_of(app.fields["container"]["volumes"].items(),
                                     is_shared)
            ? json_value{default_volume_role}
-           : role;
+           : app.fields["role"];
+}
+
+/// Whether an agent has tried, or the masters have refused. A timeout says
+/// nothing about the image.
+bool is_refused_image(const result<json_value>& run) {
+  return !run
+         && (code_of(run.error()) == errc::launch_failed
+             || code_of(run.error()) == errc::permission_denied);
+}
+
+/// Has an agent pull each image of `services`, and report its VOLUMEs.
+/// @returns the runs by image.
+std::map<std::string, result<json_value>>
+run_inspections(deployed_project& project, const site_objects& services) {
+  std::map<std::string, const site_object*> first_users;
+  for (const auto& service : services)
+    first_users.emplace(service.fields["image"].text(), &service);
+  // All start before the first is awaited, so that the pulls overlap.
+  std::map<std::string, shim_job> jobs;
+  for (const auto& [image, service] : first_users)
+    jobs.try_emplace(image, project, *service, "volumes",
+                     inspection_keys(project, *service, project.settings.pull),
+                     false);
+  std::map<std::string, result<json_value>> runs;
+  for (const auto& [image, service] : first_users) {
+    auto run = jobs.at(image).await(true);
+    // A VOLUME gives the app a volume, and so another role, whose policy may
+    // alone allow the image. Only a secure cluster has policies.
+    if (is_refused_image(run) && uses_tls() && service->kind == "app"
+        && changes_role_with_volume(project, *service)
+        && role_of(project, *service).text() != default_volume_role) {
+      auto keys = inspection_keys(project, *service, project.settings.pull);
+      shim_job retry{project, *service, "volumes",
+                     keys.set("role", default_volume_role), false};
+      if (auto second = retry.await(true);
+          second && !paths_in((*second)["outputs"]["VOLUMES"]).empty())
+        run = std::move(second);
+    }
+    runs.emplace(image, std::move(run));
+  }
+  return runs;
 }
 
 bool mounts_volume(const site_object& app, const std::string& volume) {
@@ -102,34 +150,34 @@ json_value inspection_keys(const deployed_project& project,
                      {"container", json_object{{"docker", docker}}}};
 }
 
+std::set<std::string> missing_images(deployed_project& project,
+                                     const site_objects& services) {
+  std::set<std::string> images;
+  for (const auto& [image, run] : run_inspections(project, services))
+    if (is_refused_image(run))
+      images.insert(image);
+  return images;
+}
+
 std::set<std::string> inspect_images(deployed_project& project,
                                      const site_objects& wanted) {
-  // All start before the first is awaited, so that the pulls overlap.
-  std::map<std::string, shim_job> jobs;
-  std::map<std::string, std::vector<std::string>> apps;
-  for (const auto& one : wanted) {
-    if (one.kind != "app" || is_inspected(project, one))
-      continue;
-    const auto& image = one.fields["image"].text();
-    apps[image].push_back(one.id);
-    jobs.try_emplace(image, project, one, "volumes",
-                     inspection_keys(project, one, project.settings.pull),
-                     false);
-  }
-  std::set<std::string> unknown;
-  for (auto& [image, job] : jobs) {
-    auto run = job.await(true);
+  site_objects apps;
+  for (const auto& object : wanted)
+    if (object.kind == "app" && !is_inspected(project, object))
+      apps.push_back(object);
+  const auto runs = run_inspections(project, apps);
+  for (const auto& [image, run] : runs)
     if (!run)
       print_site_messages("warning: ",
                           {"the VOLUMEs of " + image
                            + " are not known: " + text_of(run.error())});
-    for (const auto& id : apps[image])
-      if (run)
-        project.options.image_volumes[id]
-          = paths_in((*run)["outputs"]["VOLUMES"]);
-      else
-        unknown.insert(id);
-  }
+  std::set<std::string> unknown;
+  for (const auto& app : apps)
+    if (const auto& run = runs.at(app.fields["image"].text()))
+      project.options.image_volumes[app.id]
+        = paths_in((*run)["outputs"]["VOLUMES"]);
+    else
+      unknown.insert(app.id);
   return unknown;
 }
 

@@ -29,6 +29,10 @@ json_value inspection_keys(const deployed_project& project,
 /// The scheduler's views of the project's apps; empty if it does not tell.
 json_array health_of_apps(const deployed_project& project);
 
+/// The images of `services` that an agent has tried to pull, and could not.
+std::set<std::string> missing_images(deployed_project& project,
+                                     const site_objects& services);
+
 /// Has agents pull the apps' new images, and updates `image_volumes`.
 /// @returns the apps for whose images that has failed, after a warning. An
 /// agent
