@@ -6,6 +6,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_names.hpp"
+#include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 
@@ -111,6 +112,8 @@ status project_remover::await_tasks(
 status project_remover::remove(site_plan& plan) const {
   auto deadline
     = std::chrono::steady_clock::now() + project.settings.wait_timeout;
+  if (auto failed = shim_job::remove_leftovers(project))
+    return failed;
   if (auto failed = project.apply(plan, true))
     return failed;
   if (auto failed = await_tasks(deadline))
