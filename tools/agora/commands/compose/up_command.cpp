@@ -85,7 +85,7 @@ struct project_starter {
     defined.clear();
     for (const auto& one : site.objects)
       defined.emplace(one.kind, one.id);
-    if (auto bad = images.empty() ? builds().assume() : status{})
+    if (auto bad = builds().assume())
       return bad;
     use_secret_variables(source, site);
     auto shown = site.findings;
