@@ -6,7 +6,8 @@ import shutil
 import subprocess
 
 from cluster import BIN, INHERITED, eventually
-from projects import ProjectsBase
+from images import write_layout
+from projects import SHARED, ProjectsBase
 
 
 class ProjectReleasesTest(ProjectsBase):
@@ -235,6 +236,35 @@ class ProjectReleasesTest(ProjectsBase):
         self.assertEqual(
             [(one["commit"], one["message"]) for one in self.releases()],
             [(head + "-dirty", "Fix the cart"), (head, "Fix the cart")])
+
+    def test_a_console_has_a_jobs_settings(self):
+        self.agora("secret", "set", "shop/job-key", stdin="sesame")
+        self.put(self.shop, self.job(
+            "/shop/nightly", "exit 3", schedule="@yearly", afterApps=["gone"],
+            parameters={"DAY": "today"},
+            env={"KEY": {"secret": "shop/job-key"}}), "job", "deploy", "-")
+        self.assertEqual(self.agora(
+            "run", "--like", "/shop/nightly", "--", "sh", "-c",
+            "echo $KEY $DAY", token=self.shop), "sesame today\n")
+        for flags in (), ("--role", "services"):
+            done = self.tool("run", *flags, "--", "true", token=self.shop)
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, r"\Aagora: .*--like /shop/.*\n\Z")
+
+    def test_an_image_is_read_in_the_role_that_its_volume_gives_the_app(self):
+        self.begin("stored")
+        image = write_layout(SHARED / "stored", Volumes={"/data": {}})
+        policy = ("policy", "set", "services", "--users", "root,nobody",
+                  "--privileged", "--host-paths")
+        self.addCleanup(self.agora, *policy, SHARED)
+        self.agora(*policy, f"{SHARED},{SHARED}/stored:ro")
+        file = self.folder / "compose.yaml"
+        file.write_text(json.dumps({"services": {"db": {
+            "image": image, "network_mode": "none", "command": "sleep 900",
+            "stop_grace_period": "0s", "x-agora": {"minReadySeconds": 0}}}}))
+        self.agora("up", "--wait", "-f", file)
+        self.assertIn("/data", self.agora(
+            "exec", "/stored/db", "--", "cat", "/proc/mounts").split())
 
     def test_a_console_has_the_apps_settings_while_that_crashes(self):
         self.agora("secret", "set", "shop/key", stdin="sesame")
