@@ -176,7 +176,7 @@ class ProjectReleasesTest(ProjectsBase):
             (self.folder / version).mkdir()
             commands.append(self.write(version, folder=self.folder / version))
         for tool in [subprocess.Popen(
-                [BIN / "agora", *one], stdout=subprocess.DEVNULL,
+                [BIN / "agora", *one, "--force"], stdout=subprocess.DEVNULL,
                 env={**self.cluster.environment, "AGORA_TOKEN": self.token,
                      "AGORA_MASTER": self.cluster.master_list, **INHERITED})
                 for one in commands]:
@@ -184,6 +184,50 @@ class ProjectReleasesTest(ProjectsBase):
         eventually(lambda: self.releases()[0]["serving"])
         web, report, schema = self.running()
         self.assertEqual((web, report), (schema[-1], schema[-1]))
+
+    def test_an_up_does_not_replace_a_release_that_began_later(self):
+        self.begin("late")
+        self.ci(*self.write("1"), "--wait")
+        (self.folder / "old").mkdir()
+        up = self.write("2", folder=self.folder / "old")
+        # As a long build would, this git holds the older `up` back.
+        (git := self.folder / "git").write_text(
+            f"#!/bin/sh\ncd {self.folder}; touch asked\n"
+            "until [ -e go ]; do sleep 0.05; done\n")
+        git.chmod(0o755)
+        older = subprocess.Popen(
+            [BIN / "agora", *up], stdout=subprocess.DEVNULL, text=True,
+            stderr=subprocess.PIPE, env={
+                **self.cluster.environment, **INHERITED,
+                "AGORA_TOKEN": self.token, "PATH": f"{self.folder}:/usr/bin",
+                "AGORA_MASTER": self.cluster.master_list})
+        eventually((self.folder / "asked").exists)
+        self.ci(*self.write("3"))
+        (self.folder / "go").touch()
+        self.assertIn("started later", older.communicate(timeout=100)[1])
+        self.assertEqual(older.returncode, 1)
+        eventually(lambda: self.releases()[0]["serving"])
+        self.assertEqual(self.running(), ("3", "3", "13"))
+
+    def test_a_setting_is_released_for_apps_and_jobs_without_the_files(self):
+        self.begin("night")
+        self.ci("project", "set", "night", "V=1")
+        self.ci(*self.write("${V}"), "--wait", "--commit", "3f2a9c1")
+        database = self.task_of("/night/db")["id"]
+        self.ci("app", "scale", "/night/web", 2, "--wait")
+        shutil.rmtree(self.folder)
+        self.ci("project", "set", "night", "V=2", "--release", "--wait")
+        self.assertEqual(self.running(), ("2", "2", "12"))
+        self.assertEqual(self.task_of("/night/db")["id"], database)
+        self.assertEqual(len(json.loads(self.http(
+            self.root, "GET", "/v2/apps/night/web/tasks", self.token)[1])[
+                "tasks"]), 2)
+        self.assertEqual(self.releases()[0]["commit"], "3f2a9c1")
+        self.agora("up", "-p", "copy", "--images-from", "night", "-f", "-",
+                   stdin=json.dumps({"services": {"db": {
+                       "build": ".", "network_mode": "none", "scale": 0}}}))
+        self.addCleanup(self.tool, "down", "-p", "copy")
+        self.assertIn("3f2a9c1", self.agora("project", "releases", "copy"))
 
     def test_what_runs_becomes_a_release_before_the_next_one(self):
         self.agora("policy", "set", "team", "--users", "root,nobody")

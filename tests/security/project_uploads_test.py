@@ -9,14 +9,16 @@ import tarfile
 
 from cluster import eventually
 from images import entry, link
+from project_settings import SettingsCases
 from projects import ProjectsBase
 from secure import dial
 
 
-class ProjectUploadsTest(ProjectsBase):
-    def begin(self, name):
+class ProjectUploadsTest(SettingsCases, ProjectsBase):
+    def begin(self, name, *flags):
         self.name = name
-        self.token = self.create_token("--project", name, "--name", "ci")
+        self.token = self.create_token("--project", name, "--name", "ci",
+                                       *flags)
         self.addCleanup(self.tool, "down", "-p", name, token=self.token)
 
     def compose(self, command="exec sleep 900", top=(), **keys):
