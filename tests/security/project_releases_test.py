@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A project is released as one. The judges are its containers and its data."""
 import json
+import os
 import shutil
+import signal
 import subprocess
 
 from cluster import BIN, INHERITED, eventually
@@ -186,24 +188,26 @@ class ProjectReleasesTest(ProjectsBase):
         self.assertEqual((web, report), (schema[-1], schema[-1]))
 
     def test_an_up_does_not_replace_a_release_that_began_later(self):
+        if not shutil.which("git"):
+            self.skipTest("git is missing")
         self.begin("late")
         self.ci(*self.write("1"), "--wait")
         (self.folder / "old").mkdir()
         up = self.write("2", folder=self.folder / "old")
-        # As a long build would, this git holds the older `up` back.
-        (git := self.folder / "git").write_text(
-            f"#!/bin/sh\ncd {self.folder}; touch asked\n"
-            "until [ -e go ]; do sleep 0.05; done\n")
-        git.chmod(0o755)
+        # Its git opens this after the plan is made, and before the release.
+        os.mkfifo(gate := self.folder / "gitconfig")
         older = subprocess.Popen(
             [BIN / "agora", *up], stdout=subprocess.DEVNULL, text=True,
             stderr=subprocess.PIPE, env={
                 **self.cluster.environment, **INHERITED,
-                "AGORA_TOKEN": self.token, "PATH": f"{self.folder}:/usr/bin",
+                "AGORA_TOKEN": self.token, "GIT_CONFIG_GLOBAL": gate,
                 "AGORA_MASTER": self.cluster.master_list})
-        eventually((self.folder / "asked").exists)
+        self.addCleanup(older.kill)
+        with gate.open("w"):
+            older.send_signal(signal.SIGSTOP)
+            gate.unlink()
         self.ci(*self.write("3"))
-        (self.folder / "go").touch()
+        older.send_signal(signal.SIGCONT)
         self.assertIn("started later", older.communicate(timeout=100)[1])
         self.assertEqual(older.returncode, 1)
         eventually(lambda: self.releases()[0]["serving"])

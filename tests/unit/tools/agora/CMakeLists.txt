@@ -13,7 +13,7 @@ agora_test(tools_agora_volumes_test
   DEPENDS agora::tools_agora_site agora::actors_master_decisions
           agora::actors_allocator)
 agora_test(tools_agora_translation_test
-  SOURCES compose_translation_test.cpp
+  SOURCES compose_translation_test.cpp project_settings_test.cpp
   DEPENDS agora::tools_agora_compose_translation)
 agora_test(tools_agora_build_files_test
   SOURCES build_files_test.cpp

@@ -102,6 +102,9 @@ struct settings_call {
   }
 
   status set() {
+    if (group == "/")
+      return fail(errc::invalid_config,
+                  "a project's name needs a letter or a digit");
     auto values = read_values();
     auto secrets = values ? read_secrets(*values) : values.error();
     if (!secrets)

@@ -180,7 +180,9 @@ model_options replay_options(model_options options, const std::string& start,
   options.stored = {};
   auto& files = options.kept_files.emplace(shared.texts);
   for (auto [path, values] : shared.variable_files) {
-    std::erase_if(values, is_unused);
+    std::erase_if(values, [&](const auto& variable) {
+      return is_unused(variable) || shared.is_stored_secret(variable.first);
+    });
     files.emplace(path, env_file_text(values));
   }
   return options;

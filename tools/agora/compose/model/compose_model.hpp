@@ -16,6 +16,11 @@ using variables = std::map<std::string, std::string, std::less<>>;
 /// Keys and decimal indexes, such as {"services", "web", "ports", "0"}.
 using model_path = std::vector<std::string>;
 
+/// Nobody can read a secret variable, so its stored value is its name between
+/// these two. They are noncharacters of Unicode, which no text has.
+inline constexpr std::string_view placeholder_start = "\uFDD0";
+inline constexpr std::string_view placeholder_end = "\uFDD1";
+
 /// Which project to read. The COMPOSE_* variables fill in what is empty.
 struct model_options {
   /// Later files override earlier ones. Without any, compose.yaml and its

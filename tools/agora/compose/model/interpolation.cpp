@@ -161,6 +161,9 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
   known.push_back(&into);
   auto whole = shared.read(path.text, path.at);
   auto at = shared.start_of(path.text);
+  // The file from which a secret was stored may still have its value, and a
+  // release keeps this text.
+  auto& kept = shared.texts[path.text] = "";
   for (std::string_view text = whole; !text.empty();) {
     skip_blanks(text);
     auto taken = text;
@@ -178,6 +181,8 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
         into[name] = *inherited;
     }
     taken.remove_suffix(text.size());
+    if (!shared.is_stored_secret(name) && !taken.starts_with('#'))
+      kept += taken;
     if (!name.empty() && !is_utf8(taken))
       throw refusal{at, "the text is not UTF-8; save it as UTF-8"};
     shared.charge(sizeof(node) + (into.contains(name) ? into[name].size() : 0),

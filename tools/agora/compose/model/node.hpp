@@ -74,6 +74,11 @@ public:
 
   bool has_file(const std::string& path) const;
 
+  bool is_stored_secret(const std::string& name) const {
+    return stored.contains(name)
+           && stored.at(name).starts_with(placeholder_start);
+  }
+
   /// The first line of that file. It is valid as long as this object.
   place start_of(const std::string& path);
 

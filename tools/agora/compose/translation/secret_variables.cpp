@@ -9,10 +9,6 @@ namespace agora::compose {
 
 namespace {
 
-/// Noncharacters of Unicode, which no text has.
-constexpr std::string_view placeholder_start = "\uFDD0";
-constexpr std::string_view placeholder_end = "\uFDD1";
-
 /// The name in the first placeholder; empty if there is none.
 std::string first_placeholder_in(const std::string& text) {
   auto start = text.find(placeholder_start);
