@@ -180,9 +180,9 @@ class ComposeTest(unittest.TestCase):
         self.type("agora up --wait")
         # A query for the address of `db`, after its length.
         query = "0014 0001 0100 0001 0000 0000 0000 026462 00 0001 0001"
-        over_tcp = ("printf '" + "".join(
-            f"\\{byte:03o}" for byte in bytes.fromhex(query))
-            + "' | nc 127.0.0.11 53 | tail -c4 | od -An -tu1")
+        escaped = "".join(f"\\{byte:03o}" for byte in bytes.fromhex(query))
+        over_tcp = (f"printf '{escaped}' | nc 127.0.0.11 53 | "
+                    "tail -c4 | od -An -tu1")
         for service in "db", "web":
             inside = f"agora exec /asks/{service} --"
             usual, = re.findall(r"Address: ([\d.]+)\n", self.type(
