@@ -11,7 +11,6 @@
 
 #include <arpa/inet.h>
 #include <linux/if_link.h>
-#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
@@ -26,6 +25,9 @@
 namespace agora::network {
 
 namespace {
+
+/// IPV4_DEVCONF_ROUTE_LOCALNET. Its header conflicts with <netinet/ip.h>.
+constexpr uint16_t route_localnet_setting = 26;
 
 status link_outcome(const char* action, int error) {
   return error == 0 ? status{}
@@ -53,7 +55,7 @@ public:
       auto* families = mnl_attr_nest_start(request, IFLA_AF_SPEC);
       auto* family = mnl_attr_nest_start(request, AF_INET);
       auto* settings = mnl_attr_nest_start(request, IFLA_INET_CONF);
-      mnl_attr_put_u32(request, IPV4_DEVCONF_ROUTE_LOCALNET, 1);
+      mnl_attr_put_u32(request, route_localnet_setting, 1);
       for (auto* nest : {settings, family, families})
         mnl_attr_nest_end(request, nest);
     }
