@@ -252,7 +252,7 @@ class BuildsTest(unittest.TestCase):
         service = {"image": f"{REGISTRY}/$NAME", "command": "sleep 900",
                    "stop_grace_period": "0s", "x-agora": {"minReadySeconds": 0}}
         self.enter("both", {
-            "Dockerfile": f"{BASE}\nCOPY built /\nVOLUME /kept", "built": "one",
+            "Dockerfile": f"{BASE}\nCOPY built /", "built": "one",
             "compose.yaml": {"services": {
                 "web": {**service, "build": "."},
                 "worker": {**service, "image": f"{REGISTRY}/$NAME:latest"}}}})
@@ -265,12 +265,12 @@ class BuildsTest(unittest.TestCase):
         self.assertEqual(release("missing"), ["one", "one"])
         self.assertIn("nothing to change", self.type("NAME=missing agora up"))
         # Another name is looked up anew, and this one exists.
-        self.assertEqual(release("base", "--force"), ["", ""])
+        self.assertEqual(release("base"), ["", ""])
         self.assertIn("--build", self.type("NAME=base agora up"))
         self.assertEqual(release("base", "--build"), ["one", "one"])
         self.write({"built": "two"})
         self.assertEqual(release("base"), ["two", "two"])
-        self.type("agora down -v -p both")
+        self.type("agora down -p both")
 
     def test_bad_input_is_refused_before_any_upload(self):
         self.enter("large", {"Dockerfile": BASE, "videos/a": "", "src/a": ""})
