@@ -4,7 +4,6 @@
 
 #include "runtime/contract/codes.hpp"
 #include "runtime/resources/named_volumes.hpp"
-#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
@@ -33,24 +32,18 @@ bool is_inspected(const deployed_project& project, const site_object& app) {
               == app.fields["image"].text();
 }
 
-/// Whether a volume would move the app from the role * to that of volumes.
-bool changes_role_with_volume(const deployed_project& project,
-                              const site_object& app) {
-  const auto& role = app.fields["role"];
-  return (role.is_null() || role.text() == "*") && project.role() == "*"
-         && project.listing.tenant.empty();
-}
-
 /// The role that the app gets, whose policy may alone allow its image.
 json_value role_of(const deployed_project& project, const site_object& app) {
+  const auto& role = app.fields["role"];
   auto is_shared = [](const json_value& mount) {
     return !mount["shared"].is_null();
   };
-  return changes_role_with_volume(project, app)
+  return (role.is_null() || role.text() == "*") && project.role() == "*"
+             && project.listing.tenant.empty()
              && std::ranges::any_of(app.fields["container"]["volumes"].items(),
                                     is_shared)
            ? json_value{default_volume_role}
-           : app.fields["role"];
+           : role;
 }
 
 /// Whether an agent has tried, or the masters have refused. A timeout says
@@ -65,32 +58,15 @@ bool is_refused_image(const result<json_value>& run) {
 /// @returns the runs by image.
 std::map<std::string, result<json_value>>
 run_inspections(deployed_project& project, const site_objects& services) {
-  std::map<std::string, const site_object*> first_users;
-  for (const auto& service : services)
-    first_users.emplace(service.fields["image"].text(), &service);
   // All start before the first is awaited, so that the pulls overlap.
   std::map<std::string, shim_job> jobs;
-  for (const auto& [image, service] : first_users)
-    jobs.try_emplace(image, project, *service, "volumes",
-                     inspection_keys(project, *service, project.settings.pull),
-                     false);
+  for (const auto& service : services)
+    jobs.try_emplace(
+      service.fields["image"].text(), project, service, "volumes",
+      inspection_keys(project, service, project.settings.pull), false);
   std::map<std::string, result<json_value>> runs;
-  for (const auto& [image, service] : first_users) {
-    auto run = jobs.at(image).await(true);
-    // A VOLUME gives the app a volume, and so another role, whose policy may
-    // alone allow the image. Only a secure cluster has policies.
-    if (is_refused_image(run) && uses_tls() && service->kind == "app"
-        && changes_role_with_volume(project, *service)
-        && role_of(project, *service).text() != default_volume_role) {
-      auto keys = inspection_keys(project, *service, project.settings.pull);
-      shim_job retry{project, *service, "volumes",
-                     keys.set("role", default_volume_role), false};
-      if (auto second = retry.await(true);
-          second && !paths_in((*second)["outputs"]["VOLUMES"]).empty())
-        run = std::move(second);
-    }
-    runs.emplace(image, std::move(run));
-  }
+  for (auto& [image, job] : jobs)
+    runs.emplace(image, job.await(true));
   return runs;
 }
 
