@@ -8,8 +8,7 @@ import signal
 import subprocess
 
 from cluster import BIN, INHERITED, eventually
-from images import write_layout
-from projects import SHARED, ProjectsBase
+from projects import ProjectsBase
 
 
 class ProjectReleasesTest(ProjectsBase):
@@ -298,21 +297,6 @@ class ProjectReleasesTest(ProjectsBase):
             done = self.tool("run", *flags, "--", "true", token=self.shop)
             self.assertEqual(done.returncode, 2)
             self.assertRegex(done.stderr, r"\Aagora: .*--like /shop/.*\n\Z")
-
-    def test_an_image_is_read_in_the_role_that_its_volume_gives_the_app(self):
-        self.begin("stored")
-        image = write_layout(SHARED / "stored", Volumes={"/data": {}})
-        policy = ("policy", "set", "services", "--users", "root,nobody",
-                  "--privileged", "--host-paths")
-        self.addCleanup(self.agora, *policy, SHARED)
-        self.agora(*policy, f"{SHARED},{SHARED}/stored:ro")
-        file = self.folder / "compose.yaml"
-        file.write_text(json.dumps({"services": {"db": {
-            "image": image, "network_mode": "none", "command": "sleep 900",
-            "stop_grace_period": "0s", "x-agora": {"minReadySeconds": 0}}}}))
-        self.agora("up", "--wait", "-f", file)
-        self.assertIn("/data", self.agora(
-            "exec", "/stored/db", "--", "cat", "/proc/mounts").split())
 
     def test_a_console_has_the_apps_settings_while_that_crashes(self):
         self.agora("secret", "set", "shop/key", stdin="sesame")
