@@ -3,6 +3,7 @@
 #include "runtime/security/private_values.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/json/json_strings.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
@@ -62,6 +63,14 @@ bool is_private(key_path path) {
   return false;
 }
 
+/// A template has a variable's text around the names of its secrets.
+bool is_secret_template(key_path path, std::string_view text) {
+  static const auto sources
+    = patterns_of("secrets/*/source env/*/secret secret/reference/name");
+  return text.find(secret_template_mark) != std::string_view::npos
+         && ends_with_any(path, sources);
+}
+
 // Proxies and monitors route by the labels of Marathon's apps, with a viewer's
 // token, so those are public. Those of a Compose file are interpolated.
 constexpr std::string_view compose_label = "compose.project";
@@ -90,7 +99,8 @@ public:
       return;
     }
     end_labels();
-    if (!found.value.empty() && is_private(path))
+    if (!found.value.empty()
+        && (is_private(path) || is_secret_template(path, found.value)))
       hide(found.source);
     else if (path.size() == 1 && path[0] == "yaml")
       replace(found.source, to_json(without_private_yaml(found.value)));
@@ -173,7 +183,9 @@ void hide_field(google::protobuf::Message& message,
                 std::vector<std::string>& path) {
   const auto* access = message.GetReflection();
   auto is_text = field->message_type() == nullptr;
-  if (is_text && !is_private(path))
+  if (is_text && !is_private(path)
+      && (field->is_repeated()
+          || !is_secret_template(path, access->GetString(message, field))))
     return;
   const std::string hidden{hidden_value};
   if (!field->is_repeated())

@@ -116,6 +116,15 @@ class SettingsCases:
                          r"^MODE=value\d+\nPW \(secret\)\n$")
         self.assertFails("is a secret", "project", "set", "model", "--file",
                          file)
+        file.write_text("PW=a\nURL=u:${PW}@h\n")
+        self.assertFails("URL has a secret in it", "project", "set", "model",
+                         "--file", file, "--secret", "PW")
+        viewer = self.create_token("--project", "model", "--level", "viewer")
+        self.assertNotIn("@$", self.http(self.root, "GET", "/v2/apps/model/web",
+                                         viewer)[1])
+        # A local copy of the secret is ignored.
+        ci(*self.checkout("a", now["key"], **keys), "--env-file", file)
+        self.assertEqual(self.inside("echo $PW"), password + "\n")
         self.assertEqual(ci("secret", "list").count("model/key"), 1)
 
     def test_a_failed_release_leaves_the_secret_and_no_clone_replaces_it(self):
@@ -145,6 +154,23 @@ class SettingsCases:
         self.assertEqual(self.agora("exec", "/clones/web", "--", "cat",
                                     "/run/secrets/key", **ci), "good4")
 
+    def test_an_inactive_service_takes_no_other_back_to_its_secret(self):
+        self.begin("mixed")
+
+        def up(key, **more):
+            words = self.checkout("a", key, **more)
+            project = json.loads(words[4].read_text())
+            services = project["services"]
+            services["admin"] = {**services["web"], "profiles": ["tools"]}
+            words[4].write_text(json.dumps(project))
+            return words
+
+        self.agora(*up("old"), "--profile", "tools")
+        self.agora(*up("new"))
+        for more in {}, {"secret": {"external": True}}:
+            self.assertNotIn("release", self.agora(*up("new", **more)))
+        self.assertEqual(self.inside("cat /run/secrets/key"), "new")
+
     def test_a_laptops_values_do_not_join_stored_settings(self):
         self.begin("laptop")
         up = self.checkout("a", env_file=".env", environment={"V": "${TAG}"})
@@ -165,6 +191,9 @@ class SettingsCases:
         self.assertReleases(packed())
         self.assertEqual(self.inside("echo $V $DEBUG $KEY"), "1 1 stored\n")
         self.assertNotIn("release", self.agora(*up))
+        self.assertFails("KEY would get its value from .env", "project",
+                         "unset", "laptop", "KEY", "--release")
+        self.agora("project", "set", "laptop", "KEY=stored")
         self.assertIn("nothing uses the stored KEY, TAG", self.tool(
             *self.checkout("a"), "--dry-run").stderr)
         self.agora("project", "set", "laptop", "--secret", "PW", stdin="x")

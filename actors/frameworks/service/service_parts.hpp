@@ -81,7 +81,7 @@ struct service_parts {
   canary_handler canaries{context, deployments, instances, traffic};
   preparation_handler preparations{context, deployments};
   release_handler releases{context, deployments};
-  variable_table variables{context.commits};
+  variable_table variables{context.commits, context.table.requirements};
   size_guard sizes{context, deployments};
   unkept_guard unkept{context};
   cluster_directory directory{context};

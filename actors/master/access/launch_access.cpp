@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
 #include "runtime/contract/project_scope.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/contract/secret_references.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -332,6 +333,11 @@ status launch_screen::screen_secret(v1::Secret& secret,
                 "with it, or use a plain variable");
   auto role = secrets_role(role_);
   if (secret.has_reference()) {
+    constexpr release_gate<25> templates{"secrets within a value"};
+    if (secret.reference().name().find(secret_template_mark)
+        != std::string::npos)
+      if (auto bad = templates.check(state_.version(), "every master"))
+        return bad;
     for (const auto& name : references_in(secret.reference().name()))
       if (record_for_task(state_, framework_, role_, "", name) == nullptr)
         return fail(errc::not_found,

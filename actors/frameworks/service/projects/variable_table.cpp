@@ -6,17 +6,26 @@ namespace agora::service {
 
 namespace {
 
+/// A scheduler of 0.24 would let `up` deploy a secret variable as empty.
+bool has_secret_settings(const VariablesRecord& record) {
+  return !record.secrets().empty() || !record.shares().empty();
+}
+
 bool has_no_settings(const VariablesRecord& record) {
-  return record.values().empty() && record.secrets().empty()
-         && record.shares().empty();
+  return record.values().empty() && !has_secret_settings(record);
+}
+
+std::string settings_key(const VariablesRecord& record) {
+  return std::string{variable_table::prefix} + record.group().substr(1);
 }
 
 } // namespace
 
 status variable_table::load(const std::string& value) {
   VariablesRecord record;
-  if (!record.ParseFromString(value))
+  if (!record.ParseFromString(value) || !record.group().starts_with('/'))
     return fail(errc::store_corrupt, "a project's variables cannot be parsed");
+  requirements_.note_loaded(settings_key(record), has_secret_settings(record));
   put(std::move(record));
   return {};
 }
@@ -52,7 +61,8 @@ void variable_table::put(VariablesRecord record) {
 }
 
 void variable_table::save(VariablesRecord record) {
-  commits_.write(std::string{prefix} + record.group().substr(1),
+  requirements_.note(settings_key(record), has_secret_settings(record));
+  commits_.write(settings_key(record),
                  has_no_settings(record)
                    ? std::nullopt
                    : std::optional{record.SerializeAsString()});

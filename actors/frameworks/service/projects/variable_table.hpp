@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/frameworks/kit/commit_queue.hpp"
+#include "actors/frameworks/kit/requirements.hpp"
 #include "runtime/base/result.hpp"
 
 #include "agora/service/releases.pb.h"
@@ -15,7 +16,8 @@ public:
   /// Of its keys in the framework's state.
   static constexpr std::string_view prefix = "deployment/variables/";
 
-  explicit variable_table(kit::commit_queue& commits) : commits_(commits) {
+  variable_table(kit::commit_queue& commits, kit::requirements& requirements)
+    : commits_(commits), requirements_(requirements) {
     // nop
   }
 
@@ -34,6 +36,7 @@ private:
   void put(VariablesRecord record);
 
   kit::commit_queue& commits_;
+  kit::requirements& requirements_;
   std::map<std::string, VariablesRecord> records_;
   size_t bytes_ = 0;
 };

@@ -61,6 +61,7 @@ TEST(PrivateValues, HidesWhatATaskRunsAndKeepsItsUser) {
        container {
          docker { parameters { key: 'env' value: 'hush' } }
          volumes { source { secret { value { data: 'hush' } } } }
+         volumes { source { secret { reference { name: 'a/=hush${B}' } } } }
          volumes { source { docker_volume { driver_options {
            parameter { key: 'password' value: 'hush' } } } } } })",
     &task));

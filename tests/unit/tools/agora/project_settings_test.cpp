@@ -46,6 +46,28 @@ TEST(SecretPlanner, KeepsTheDefinitionsOfASecretWithoutVersions) {
   EXPECT_TRUE(plan.changes.empty());
 }
 
+TEST(SecretPlanner, MakesTheServingValueTheLatestAgainWithoutARestart) {
+  const secret_facts facts{
+    .stored = {{"shop/key@1.here.a", true}, {"shop/key@2.here.b"}},
+    .references = {"shop/key@1.here.a", "shop/key@2.here.b"},
+    .latest_release = 3};
+  auto plan = plan_secrets({{"shop/key", "good", "key", ""}}, facts, {});
+  EXPECT_EQ(plan.references.at("shop/key"), "shop/key@1.here.a");
+  EXPECT_EQ(plan.changes.size(), 1U);
+}
+
+TEST(SettingsDifference, ShipsNoLocalFile) {
+  auto job_with = [](const std::string& content) {
+    return site_object{
+      "job", "/shop/a",
+      *parse_json(R"({"files":[{"content":"local"},{"content":")" + content
+                  + R"("}]})")};
+  };
+  json_value deployed = json_object{};
+  EXPECT_TRUE(apply_difference(job_with("1"), job_with("2"), deployed));
+  EXPECT_EQ(to_json(deployed), "{}");
+}
+
 class KeptSourceTest : public testing::Test {
 protected:
   /// Reads the files, and deletes them.

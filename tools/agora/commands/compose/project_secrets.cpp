@@ -120,16 +120,16 @@ project_secrets::project_secrets(deployed_project& project,
   // nop
 }
 
-status project_secrets::compare_values() {
+status project_secrets::compare_values(const variables& values) {
   constexpr size_t request_bytes_limit = size_t{512} << 10;
-  for (auto next = wanted_.begin(); next != wanted_.end();) {
+  for (auto next = values.begin(); next != values.end();) {
     session::ToolRequest request;
     auto& query = *request.mutable_compare_secrets();
     query.set_role(project_.role());
-    for (size_t bytes = 0; next != wanted_.end() && bytes < request_bytes_limit;
+    for (size_t bytes = 0; next != values.end() && bytes < request_bytes_limit;
          ++next) {
-      (*query.mutable_values())[next->name] = next->value;
-      bytes += next->name.size() + next->value.size();
+      (*query.mutable_values())[next->first] = next->second;
+      bytes += next->first.size() + next->second.size();
     }
     auto answer = project_.cluster.masters.ask(request);
     if (!answer)
@@ -138,6 +138,37 @@ status project_secrets::compare_values() {
       facts_.stored.push_back({value.reference(), value.is_equal()});
   }
   return {};
+}
+
+/// The present version is that of the services which are being deployed. An
+/// orphan may have an earlier one, and so may a job after a failed release.
+void project_secrets::find_references() {
+  auto add = [&](const site_object* object) {
+    if (object != nullptr && project_.owns(*object))
+      for (const auto& [key, source] : secret_sources_of(object->fields))
+        if (source.find(secret_template_mark) == std::string::npos)
+          facts_.references.push_back(source);
+  };
+  for (const auto* kind : {"app", "job"})
+    for (const auto& id : defined_)
+      add(project_.find(kind, id));
+  for (const auto& reference : release_.secrets().items())
+    facts_.references.push_back(reference.text());
+  for (const auto& object : project_.present)
+    add(&object);
+}
+
+/// Only their versions are asked for, so the values are empty.
+variables project_secrets::unreleased_secrets() const {
+  auto prefix = project_.group.substr(1) + "/";
+  variables names;
+  for (const auto& name : named_)
+    if (auto own = name.starts_with(prefix) ? name : prefix + name;
+        facts_.existing.contains(own))
+      names[own];
+  for (const auto& reference : facts_.references)
+    names.erase(std::string{secret_of(reference)});
+  return names;
 }
 
 result<secret_plan> project_secrets::make_plan() {
@@ -151,19 +182,12 @@ result<secret_plan> project_secrets::make_plan() {
   for (const auto& [role, name] : project_.facts.secrets)
     if (project_scope{project_.group, project_.facts.scope}.has_role(role))
       facts_.existing.insert(name);
-  auto add_present = [&](const char* kind) {
-    for (const auto& object : project_.present)
-      if (object.kind == kind && project_.owns(object))
-        for (const auto& [key, source] : secret_sources_of(object.fields))
-          if (source.find(secret_template_mark) == std::string::npos)
-            facts_.references.push_back(source);
-  };
-  // After a failure, the scheduled jobs are still those of an earlier release.
-  add_present("app");
-  for (const auto& reference : release_.secrets().items())
-    facts_.references.push_back(reference.text());
-  add_present("job");
-  if (auto failed = compare_values())
+  find_references();
+  auto values
+    = release_.secrets().is_null() ? variables{} : unreleased_secrets();
+  for (const auto& secret : wanted_)
+    values[secret.name] = secret.value;
+  if (auto failed = compare_values(values))
     return failed;
   auto plan = plan_secrets(wanted_, facts_, sender_);
   if (auto refused = check_no_errors(plan.errors))
@@ -216,6 +240,9 @@ status project_secrets::name_in(site_objects& objects,
   auto is_first = !std::exchange(is_planned_, true);
   if (is_first) {
     wanted_ = wanted;
+    named_ = secrets_named_in(objects);
+    for (const auto& object : objects)
+      defined_.insert(object.id);
     auto plan = make_plan();
     if (!plan)
       return plan.error();

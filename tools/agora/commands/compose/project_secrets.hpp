@@ -41,7 +41,9 @@ public:
 
 private:
   result<secret_plan> make_plan();
-  status compare_values();
+  status compare_values(const variables& values);
+  void find_references();
+  variables unreleased_secrets() const;
   status check_room() const;
   status check_foreign(const site_objects& objects) const;
 
@@ -49,6 +51,9 @@ private:
   const project_release& release_;
   secret_sender sender_;
   std::vector<secret_value> wanted_;
+  /// The ids of the objects that are deployed, and the secrets that they name.
+  std::set<std::string> defined_;
+  std::set<std::string> named_;
   secret_facts facts_;
   secret_plan plan_;
   bool is_planned_ = false;

@@ -62,7 +62,7 @@ struct settings_call {
   result<variables> read_values() const {
     variables values;
     for (const auto& file : with.files) {
-      auto read = read_variables(file);
+      auto read = read_variables(file, with.secrets);
       if (!read)
         return read.error();
       read->merge(values);

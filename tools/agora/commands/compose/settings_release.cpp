@@ -190,6 +190,11 @@ status release_settings(const tool_settings& tool, const app_settings& app,
                            : old_source.error();
   if (!source)
     return not_released(source.error());
+  // That .env may be a laptop's, and only `up` can tell.
+  for (const auto& name : source->uses.of_env_file)
+    if (!old_source->uses.of_env_file.contains(name))
+      return not_released(
+        fail(errc::conflict, name + " would get its value from .env"));
   print_site_messages("warning: ", source->warnings);
   warn_of_unused_variables(*source);
   flags.commit = (*latest)["commit"].text();

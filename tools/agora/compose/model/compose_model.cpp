@@ -149,7 +149,8 @@ variable_uses uses_of_variables(const model& made, const model_options& options,
     auto in_shell = options.environment.find(name);
     auto is_in_shell = in_shell != options.environment.end();
     if (shared.stored.contains(name)) {
-      if (is_in_shell && in_shell->second != shared.stored.at(name))
+      if (is_in_shell && in_shell->second != shared.stored.at(name)
+          && !shared.is_stored_secret(name))
         uses.replaced.insert(name);
     } else if (reads_default && !is_in_shell && made.environment.contains(name)
                && name != "PWD" && name != "COMPOSE_PROJECT_NAME") {
@@ -172,17 +173,16 @@ std::string env_file_text(const variables& all) {
 
 model_options replay_options(model_options options, const std::string& start,
                              const reading& shared) {
-  auto is_unused = [&](const auto& variable) {
-    return !shared.used.contains(variable.first);
+  auto is_left_out = [&](const auto& variable) {
+    return !shared.used.contains(variable.first)
+           || shared.is_stored_secret(variable.first);
   };
-  std::erase_if(options.environment, is_unused);
+  std::erase_if(options.environment, is_left_out);
   options.working_directory = start;
   options.stored = {};
   auto& files = options.kept_files.emplace(shared.texts);
   for (auto [path, values] : shared.variable_files) {
-    std::erase_if(values, [&](const auto& variable) {
-      return is_unused(variable) || shared.is_stored_secret(variable.first);
-    });
+    std::erase_if(values, is_left_out);
     files.emplace(path, env_file_text(values));
   }
   return options;
@@ -214,8 +214,11 @@ model build_model(const model_options& options, const std::string& start,
   shared.may_lack_env_file = options.may_lack_env_file;
   shared.default_env_file = in.absolute(".env");
   for (auto& [key, value] : stored)
-    if (!options.environment.contains(key)
-        && (env_files.empty() || !made.environment.contains(key)))
+    // A local copy of a secret would be text in a definition, and would outlive
+    // a rotation.
+    if (shared.is_stored_secret(key)
+        || (!options.environment.contains(key)
+            && (env_files.empty() || !made.environment.contains(key))))
       made.environment[key] = std::move(value);
   auto project = loader.load(files, in);
   complete(project, "project");
@@ -243,11 +246,19 @@ model build_model(const model_options& options, const std::string& start,
 
 } // namespace reader
 
-result<variables> read_variables(const std::string& path) {
+result<variables> read_variables(const std::string& path,
+                                 const std::vector<std::string>& secrets) {
+  const reader::node file{reader::node::string, {}, path};
   reader::reading shared{"."};
   variables all;
+  variables masked;
   try {
-    reader::read_env_file({reader::node::string, {}, path}, {}, shared, all);
+    // A pipe can be read only once.
+    shared.kept_files = variables{{path, shared.read(path, {})}};
+    reader::read_env_file(file, {}, shared, all);
+    for (const auto& name : secrets)
+      shared.stored[name] = placeholder_start;
+    reader::read_env_file(file, {}, shared, masked);
   } catch (const reader::refusal& refused) {
     return fail(
       errc::invalid_argument,
@@ -259,6 +270,15 @@ result<variables> read_variables(const std::string& path) {
     return fail(errc::invalid_argument,
                 printable(shared.warnings.front())
                   + "; put a value with $ in single quotes");
+  for (const auto& [name, value] : masked)
+    if (!shared.stored.contains(name)
+        && value.find(placeholder_start) != std::string::npos)
+      return fail(
+        errc::invalid_argument,
+        printable(join_words(
+          {path + ":", name, "has a secret in it; add --secret",
+           name
+             + ", or put it together in the Compose file's `environment`"})));
   return all;
 }
 

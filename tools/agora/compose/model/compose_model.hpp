@@ -90,7 +90,9 @@ struct model {
 };
 
 /// Reads a file in the format of .env.
-result<variables> read_variables(const std::string& path);
+/// @param secrets No other variable may be made of one of these.
+result<variables> read_variables(const std::string& path,
+                                 const std::vector<std::string>& secrets);
 
 /// Reads local files only, and changes nothing.
 /// @returns errc::invalid_argument, with "FILE:LINE: " before the cause.

@@ -161,8 +161,8 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
   known.push_back(&into);
   auto whole = shared.read(path.text, path.at);
   auto at = shared.start_of(path.text);
-  // The file from which a secret was stored may still have its value, and a
-  // release keeps this text.
+  // The file from which a secret was stored may still have its value. Neither a
+  // definition may get that, nor this text, which a release keeps.
   auto& kept = shared.texts[path.text] = "";
   for (std::string_view text = whole; !text.empty();) {
     skip_blanks(text);
@@ -181,8 +181,13 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
         into[name] = *inherited;
     }
     taken.remove_suffix(text.size());
-    if (!shared.is_stored_secret(name) && !taken.starts_with('#'))
+    if (shared.is_stored_secret(name)) {
+      into[name] = shared.stored.at(name);
+      shared.used.insert(name);
+      kept.append(name).append("=\n");
+    } else if (!taken.starts_with('#')) {
       kept += taken;
+    }
     if (!name.empty() && !is_utf8(taken))
       throw refusal{at, "the text is not UTF-8; save it as UTF-8"};
     shared.charge(sizeof(node) + (into.contains(name) ? into[name].size() : 0),

@@ -26,6 +26,27 @@ const secret_facts::stored_value* stored_for(const secret_facts& facts,
   return chosen;
 }
 
+bool is_latest_equal(const secret_facts& facts, const std::string& name) {
+  auto is_equal = false;
+  for (const auto& value : facts.stored)
+    if (secret_of(value.reference) == name)
+      is_equal = value.is_equal;
+  return is_equal;
+}
+
+/// The same key for `external: true` as for a file, or a clone without that
+/// file would restart the service.
+void rename_mounted_secret(json_value& fields, const std::string& from,
+                           const std::string& to) {
+  auto container = fields["container"];
+  auto mounts = container["volumes"].items();
+  for (auto& mount : mounts)
+    if (mount["secret"].text() == from)
+      mount.set("secret", to);
+  if (!mounts.empty())
+    fields.set("container", container.set("volumes", std::move(mounts)));
+}
+
 bool is_sent_by(const secret_sender& sender, const std::string& reference) {
   auto parts = split_words(version_of_secret(reference), ".");
   return parts.size() > 1 && parts[1] == sender.folder;
@@ -64,15 +85,25 @@ secret_plan plan_secrets(const std::vector<secret_value>& wanted,
   secret_plan plan;
   for (const auto& reference : facts.references)
     plan.references.emplace(secret_of(reference), reference);
+  // No release names these yet, so they begin with their latest value.
+  for (auto value = facts.stored.rbegin(); value != facts.stored.rend();
+       ++value)
+    plan.references.emplace(secret_of(value->reference), value->reference);
   for (const auto& secret : wanted) {
     const auto& name = secret.name;
-    auto is_released = plan.references.contains(name);
-    const auto* present
-      = stored_for(facts, is_released ? plan.references.at(name) : name);
-    // A rotation erases the version that definitions name. They keep that name
-    // all the same, since another one would run a migration again.
+    auto reference = name + secret_version_mark
+                     + join_words({std::to_string(facts.latest_release + 1),
+                                   sender.folder, sender.random},
+                                  ".");
+    const auto* present = plan.references.contains(name)
+                            ? stored_for(facts, plan.references.at(name))
+                            : nullptr;
+    // Definitions keep their name for it, even if a rotation has erased that
+    // version, since another name would run a migration again.
     if (present != nullptr && present->is_equal) {
-      plan.references.emplace(name, present->reference);
+      // Other projects get the latest version, which may be a failed release's.
+      if (!is_latest_equal(facts, name))
+        plan.changes.push_back({reference, secret.value});
       continue;
     }
     auto is_overridden = [&](const std::string& word) {
@@ -83,10 +114,6 @@ secret_plan plan_secrets(const std::vector<secret_value>& wanted,
       plan.errors.push_back(refusal_to_replace(secret, present->reference));
       continue;
     }
-    auto reference = name + secret_version_mark
-                     + join_words({std::to_string(facts.latest_release + 1),
-                                   sender.folder, sender.random},
-                                  ".");
     plan.references[name] = reference;
     plan.changes.push_back({reference, secret.value, present == nullptr});
     add_unused_versions(plan, name, facts);
@@ -114,11 +141,17 @@ variables secret_sources_of(const json_value& fields) {
 void name_secrets(json_value& fields, const std::string& group,
                   const secret_facts& facts, const secret_plan& plan) {
   auto prefix = group.substr(1) + "/";
+  // A project that already runs with the outer secret keeps that.
+  auto means_own = [&](const std::string& source) {
+    return !source.starts_with(prefix) && !plan.references.contains(source)
+           && facts.existing.contains(prefix + source);
+  };
+  for (const auto& [key, source] : secret_sources_of(fields))
+    if (key == source && means_own(source))
+      rename_mounted_secret(fields, key, prefix + key);
   json_value declared = fields["secrets"].members();
   for (auto [key, source] : secret_sources_of(fields)) {
-    // A project that already runs with the outer secret keeps that.
-    if (!source.starts_with(prefix) && facts.existing.contains(prefix + source)
-        && !plan.references.contains(source))
+    if (means_own(source))
       source.insert(0, prefix);
     if (plan.references.contains(source))
       source = plan.references.at(source);

@@ -20,7 +20,8 @@ struct secret_facts {
     bool is_equal = false;
   };
 
-  /// Of the secrets that the files have values for, oldest first.
+  /// Of the secrets that the files have values for, and of the project's others
+  /// that no release names. Oldest first.
   std::vector<stored_value> stored = {};
   /// What the project's definitions and releases name, the newest first.
   std::vector<std::string> references = {};

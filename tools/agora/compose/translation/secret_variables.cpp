@@ -40,13 +40,19 @@ std::string secret_source_for(const std::string& project,
 /// @param sources By the name of each secret that is made of secret variables.
 void name_secret_variables(json_value& fields, const std::string& project,
                            const variables& sources) {
+  json_value declared = fields["secrets"].members();
   auto env = fields["env"].members();
-  for (auto& [name, value] : env)
-    if (!first_placeholder_in(value.text()).empty())
-      value = json_object{{"secret", secret_source_for(project, value.text())}};
+  for (auto& [name, value] : env) {
+    if (first_placeholder_in(value.text()).empty())
+      continue;
+    // A key is shown in plans and to viewers, so a template must not be one.
+    auto key = "env-" + name;
+    declared.set(
+      key, json_object{{"source", secret_source_for(project, value.text())}});
+    value = json_object{{"secret", key}};
+  }
   if (!env.empty())
     fields.set("env", std::move(env));
-  json_value declared = fields["secrets"].members();
   for (const auto& mount : fields["container"]["volumes"].items())
     if (auto found = sources.find(mount["secret"].text());
         found != sources.end())

@@ -178,8 +178,13 @@ status apply_difference(const site_object& before, const site_object& after,
   if (differs_as_json(before.fields["container"]["volumes"],
                       after.fields["container"]["volumes"]))
     return needs_files("the volumes of " + after.id);
-  return merge_difference(as_deployed(before), as_deployed(after), deployed,
-                          after.id);
+  auto from = as_deployed(before);
+  auto to = as_deployed(after);
+  // These have the contents of local paths, which whoever stored the Compose
+  // files has chosen. Nothing of this computer may reach a definition.
+  if (differs_as_json(from["files"], to["files"]))
+    return needs_files("the files of " + after.id);
+  return merge_difference(from, to, deployed, after.id);
 }
 
 } // namespace agora::compose
