@@ -172,7 +172,7 @@ class RulesTest(ProjectTest):
     def test_a_failed_release_does_not_leave_its_files(self):
         def enter(migration):
             self.enter("undone", migrate={
-                "command": migration, "restart": "no"}, app={
+                "command": migration, "restart": "no", "x-agora": {}}, app={
                 "volumes": ["./conf:/conf"], "depends_on": {"migrate": {
                     "condition": "service_completed_successfully"}}})
 

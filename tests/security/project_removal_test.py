@@ -5,19 +5,23 @@ import json
 
 from projects import ProjectsBase
 
+SMALL = {"x-agora": {"size": "16MiB"}}
+
 
 class ProjectRemovalTest(ProjectsBase):
     def release(self, name, token=None):
         directory = self.cluster.directory / name
-        directory.mkdir(exist_ok=True)
+        (directory / "dumps").mkdir(parents=True)
         (directory / "key").write_text("value")
         (directory / "compose.yaml").write_text(json.dumps({
             "services": {"web": {
                 "image": self.image, "network_mode": "none", "init": True,
                 "command": "sleep 900", "secrets": ["key"],
-                "volumes": ["data:/data", "./dumps:/dumps"],
+                "volumes": ["data:/data", {
+                    "type": "bind", "source": "./dumps", "target": "/dumps",
+                    **SMALL}],
                 "x-agora": {"minReadySeconds": 0}}},
-            "secrets": {"key": {"file": "key"}}, "volumes": {"data": {}}}))
+            "secrets": {"key": {"file": "key"}}, "volumes": {"data": SMALL}}))
         self.agora("project", "set", name, "COLOUR=red", token=token)
         self.agora("up", "--wait", "-f", directory / "compose.yaml",
                    token=token)
