@@ -9,9 +9,9 @@ SMALL = {"x-agora": {"size": "16MiB"}}
 
 
 class ProjectRemovalTest(ProjectsBase):
-    def release(self, name, token=None):
+    def release(self, name, token=None, data=SMALL):
         directory = self.cluster.directory / name
-        (directory / "dumps").mkdir(parents=True)
+        (directory / "dumps").mkdir(parents=True, exist_ok=True)
         (directory / "key").write_text("value")
         (directory / "compose.yaml").write_text(json.dumps({
             "services": {"web": {
@@ -21,7 +21,7 @@ class ProjectRemovalTest(ProjectsBase):
                     "type": "bind", "source": "./dumps", "target": "/dumps",
                     **SMALL}],
                 "x-agora": {"minReadySeconds": 0}}},
-            "secrets": {"key": {"file": "key"}}, "volumes": {"data": SMALL}}))
+            "secrets": {"key": {"file": "key"}}, "volumes": {"data": data}}))
         self.agora("project", "set", name, "COLOUR=red", token=token)
         self.agora("up", "--wait", "-f", directory / "compose.yaml",
                    token=token)
@@ -45,6 +45,10 @@ class ProjectRemovalTest(ProjectsBase):
                          ("/user: it uses the secret my-blog/key", "/user")]:
             self.assertFails(way, "project", "remove", "my-blog")
             self.agora("app", "destroy", app, "--wait")
+        self.agora("project", "share", "my-blog", "key", "wiki")
+        self.assertFails("agora project share my_blog key", "project", "remove",
+                         "my-blog")
+        self.agora("project", "share", "my-blog", "key")
         self.assertEqual(self.agora("exec", "/my-blog/web", "--", "cat",
                                     "/run/secrets/key"), "value")
 
@@ -58,6 +62,12 @@ class ProjectRemovalTest(ProjectsBase):
         self.assertEqual(self.agora("project", "variables", "my-blog"), "")
         self.assertFails("no project", "project", "remove", "my-blog")
 
+    def test_a_volume_that_has_become_external_stays(self):
+        self.release("wiki")
+        self.release("wiki", data={"external": True, "name": "wiki_data"})
+        self.agora("project", "remove", "wiki")
+        self.assertRegex(self.agora("volumes"), "wiki.data")
+
     def test_a_request_has_the_rights_of_its_token(self):
         def remove(token, query=""):
             return self.http(self.master, "DELETE",
@@ -68,7 +78,9 @@ class ProjectRemovalTest(ProjectsBase):
         self.agora("secret", "set", "shop/key", stdin="the root's")
         self.assertEqual(remove(self.victim)[0], 403)
         self.assertEqual(remove(self.viewer)[0], 403)
-        self.assertEqual(remove(self.shop, "?tenant=team")[0], 422)
+        status, said = remove(self.shop, "?tenant=team")
+        self.assertEqual(status, 422, said)
+        self.assertNotIn("/shop/web", said)
         self.assertEqual(remove(self.of_team, "?dryRun=true")[0], 400)
         for query in "?dry_run=true", "":
             status, said = remove(self.of_team, query)

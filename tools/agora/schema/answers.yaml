@@ -303,7 +303,7 @@ Release:
     endedAt: time
     restores: count
     unreturnedBinds: [text]
-    volumes: [text]
+    volumes: {map: flag}
     rolledBackBy: count
     failure: text
     waitsFor: text

@@ -124,20 +124,28 @@ std::map<std::string, std::string> images_of(const ReleaseRecord& release) {
   return images;
 }
 
-/// Those that `up` has made for the project, by its label. The others that its
-/// services mount are external.
-std::set<std::string> own_volumes_of(const ReleaseRecord& release) {
+/// By the id of each shared volume that it mounts: whether `up` has made it for
+/// the project, by its label. The others are external.
+std::map<std::string, bool> mounted_volumes_of(const ReleaseRecord& release) {
   constexpr const char* label = "compose.volumes";
-  std::string words;
-  for (const auto& entry : release.apps())
-    if (const auto& labels = entry.second.app().labels();
-        labels.contains(label))
-      words += " " + labels.at(label);
+  std::map<std::string, bool> volumes;
+  std::string own;
+  for (const auto& entry : release.apps()) {
+    const auto& app = entry.second.app();
+    own += " " + (app.labels().contains(label) ? app.labels().at(label) : "");
+    for (const auto& mount : app.container().host_volumes())
+      volumes[mount.shared()] = false;
+  }
   for (const auto& entry : release.jobs())
-    if (auto fields = parse_json(entry.second.fields()))
-      words += " " + (*fields)["labels"][label].text();
-  auto ids = split_words(words);
-  return {ids.begin(), ids.end()};
+    if (auto fields = parse_json(entry.second.fields())) {
+      own += " " + (*fields)["labels"][label].text();
+      for (const auto& mount : (*fields)["container"]["volumes"].items())
+        volumes[mount["shared"].text()] = false;
+    }
+  volumes.erase("");
+  for (const auto& id : split_words(own))
+    volumes[id] = true;
+  return volumes;
 }
 
 } // namespace
@@ -187,12 +195,13 @@ json_value release_details(const service_parts& view,
                            const ReleaseRecord& release) {
   const auto& list = view.releases.table().of(release.group());
   auto images = images_of(release);
+  auto volumes = mounted_volumes_of(release);
   json_array runs;
   add_running_apps(runs, view.context.table, list);
   add_running_jobs(runs, list);
   return release_summary(view, release)
     .set("images", json_object{images.begin(), images.end()})
-    .set("volumes", to_json_array(own_volumes_of(release)))
+    .set("volumes", json_object{volumes.begin(), volumes.end()})
     .set("runs", std::move(runs));
 }
 

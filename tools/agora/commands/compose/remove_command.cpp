@@ -56,7 +56,6 @@ struct project_eraser {
   project_remover remover{project};
   master_edit secret_removals = {};
   json_value unset_variables = json_object{};
-  json_value ended_shares = json_object{};
 
   project_scope scope() const {
     return {.group = project.group, .tenant = project.facts.scope};
@@ -103,24 +102,29 @@ struct project_eraser {
       unset_variables.set(name.text(), json_value{});
       remover.also_listed.emplace_back("variable", name.text());
     }
-    for (const auto& share : (*stored)["shares"].members()) {
-      ended_shares.set(share.first, json_array{});
-      remover.also_listed.emplace_back("share", share.first);
-    }
-    return {};
+    // The caller may not see those projects, and they may be down for now.
+    std::vector<std::string> errors;
+    for (const auto& share : (*stored)["shares"].members())
+      errors.push_back("other projects may use its secret " + share.first
+                       + "; if none does, end that with `agora project share "
+                       + project.name + " " + share.first + "`");
+    return check_no_errors(errors);
   }
 
   status choose_releases() {
     auto all = releases.list();
     if (!all)
       return all.error();
+    std::set<std::string> mounted;
     for (const auto& summary : (*all)["releases"].items()) {
       auto release
         = releases.get(static_cast<uint32_t>(summary["number"].number()));
       if (!release)
         return release.error();
-      for (const auto& id : (*release)["volumes"].items())
-        remover.released_volumes.insert(id.text());
+      // The newest release decides, since it may have made a volume external.
+      for (const auto& [id, is_own] : (*release)["volumes"].members())
+        if (mounted.insert(id).second && is_own.is_true())
+          remover.released_volumes.insert(id);
       remover.also_listed.emplace_back("release", to_json(summary["number"]));
     }
     return {};
@@ -154,9 +158,6 @@ struct project_eraser {
       return failed;
     if (!unset_variables.members().empty())
       if (auto failed = releases.set_variables(unset_variables))
-        return failed;
-    if (!ended_shares.members().empty())
-      if (auto failed = releases.set_shares(ended_shares))
         return failed;
     return releases.forget();
   }
