@@ -95,7 +95,7 @@ failure overwrite(int from, const std::string& name, int to,
     return cannot("write", target);
   auto failed = tree_stream{source.get()}.read_bytes(
     {.path = target, .size = static_cast<uint64_t>(info.st_size)}, file.get());
-  ::fchmod(file.get(), info.st_mode);
+  ::fchmod(file.get(), info.st_mode & ACCESSPERMS);
   ::futimens(file.get(), std::array{info.st_atim, info.st_mtim}.data());
   return failed.empty() && ::fsync(file.get()) != 0 ? cannot("write", target)
                                                     : failed;
@@ -131,6 +131,9 @@ failure staged_tree::open_stage(const std::string& directory) {
     return cannot("write to", directory);
   if (::flock(stage.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return "another copy into that directory is running";
+  // Whoever has made it must not change the files before they are in place.
+  if (::geteuid() == 0 && ::fchown(stage.get(), 0, -1) == 0)
+    ::fchmod(stage.get(), 0700);
   stage_ = std::move(stage);
   return {};
 }
