@@ -13,6 +13,7 @@
 #include "actors/frameworks/service/deployment/unreachable_planner.hpp"
 #include "actors/frameworks/service/model/capacity.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
+#include "actors/frameworks/service/projects/bind_history.hpp"
 #include "actors/frameworks/service/state/missing_agents.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/words.hpp"
@@ -326,7 +327,8 @@ service_machine::review_holds(service_entry& service) {
   // The definition is settled now, and gives a daemon app its agents.
   agents.review(service, context.table.effective_spec(service));
   forget_ends_at_zero(context.table, service);
-  wake(service, copies.review(service));
+  wake(service,
+       copies.review(service, unfinished_spec(releases.table(), service.id)));
   wake(service, drains.leave_last(service));
   return verdict.what;
 }

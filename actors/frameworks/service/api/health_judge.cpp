@@ -244,8 +244,11 @@ health_judge::health_of_instances(const service_entry& service,
     if (one.record.uses_copies())
       return {
         fine, restarts,
-        "its binds' volumes were out of reach, so it has read-only copies "
-        "until `agora app restart`",
+        service.copies.is_behind_upload
+          ? "its binds' volumes have the files of an unfinished release, so it "
+            "has read-only copies until the next release or rollback"
+          : "its binds' volumes were out of reach, so it has read-only copies "
+            "until `agora app restart`",
         false, codes::uses_copies};
   return {fine, restarts, ""};
 }

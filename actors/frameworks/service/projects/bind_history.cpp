@@ -158,6 +158,16 @@ ReleaseRecord with_withdrawn_uploads(ReleaseRecord to,
   return to;
 }
 
+const Spec* unfinished_spec(const release_table& releases,
+                            const std::string& id) {
+  const auto* latest
+    = latest_release(releases.of(id.substr(0, id.find('/', 1))));
+  return latest != nullptr && latest->state() != ReleaseRecord::SUCCEEDED
+             && latest->apps().contains(id)
+           ? &latest->apps().at(id)
+           : nullptr;
+}
+
 std::vector<std::string> unreturned_binds(const ReleaseRecord& rollback,
                                           const release_list& list,
                                           const service_table& table) {
@@ -167,9 +177,21 @@ std::vector<std::string> unreturned_binds(const ReleaseRecord& rollback,
     const auto& mount = mounts.front();
     if (!left.contains(volume) || left.at(volume).sent == mount.sent)
       continue;
+    auto add
+      = [&, &id = volume](const sent_mount& about, const std::string& doubt) {
+          sentences.push_back(
+            join_words({about.path, "of", about.user, "(" + id + ")", doubt}));
+        };
     if (auto doubt = doubt_about(mount, volume, table); !doubt.empty())
-      sentences.push_back(
-        join_words({mount.path, "of", mount.user, "(" + volume + ")", doubt}));
+      add(mount, doubt);
+    // A mount of a part has no copy, so another service's start returns it.
+    for (const auto& part : mounts)
+      if (!mount.withdrawn.empty() && !part.is_job
+          && std::ranges::none_of(mounts, [&](const sent_mount& other) {
+               return other.user == part.user && other.has_copy;
+             }))
+        add(part, "may have started on the later files; use `agora app restart "
+                    + part.user + "`");
   }
   return sentences;
 }

@@ -19,6 +19,10 @@ namespace agora::service {
 ReleaseRecord with_withdrawn_uploads(ReleaseRecord to,
                                      const release_list& list);
 
+/// The app `id` in its project's latest release; null if that has succeeded.
+const Spec* unfinished_spec(const release_table& releases,
+                            const std::string& id);
+
 /// A sentence for each bind whose files `rollback` does not return for sure.
 std::vector<std::string> unreturned_binds(const ReleaseRecord& rollback,
                                           const release_list& list,

@@ -46,15 +46,16 @@ bool has_lost_configuration(const service_entry& service, const Spec& spec) {
          && !service.record.unwritten_volumes().empty();
 }
 
-/// Whether `target` was released with other files in a volume of `spec`.
-bool has_later_upload(const Spec& spec, const Spec* target) {
-  return target != nullptr
-         && std::ranges::any_of(target->app().labels(), [&](const auto& label) {
-              auto own = spec.app().labels().find(label.first);
-              return label.first.starts_with(sent_files::sent_label)
-                     && own != spec.app().labels().end()
-                     && own->second != label.second;
-            });
+/// Whether `released` has other files in a volume of `spec`.
+bool has_later_upload(const Spec& spec, const Spec* released) {
+  return released != nullptr
+         && std::ranges::any_of(
+           released->app().labels(), [&](const auto& label) {
+             auto own = spec.app().labels().find(label.first);
+             return label.first.starts_with(sent_files::sent_label)
+                    && own != spec.app().labels().end()
+                    && own->second != label.second;
+           });
 }
 
 void mount_copies(App& app) {
@@ -142,7 +143,8 @@ void copy_handler::choose_mounts(service_entry& service, const App& app,
   launches_.set_demands(service.id, {}, 0, 0);
 }
 
-std::optional<timestamp> copy_handler::review(service_entry& service) {
+std::optional<timestamp> copy_handler::review(service_entry& service,
+                                              const Spec* unfinished) {
   auto& watch = service.copies;
   const auto* spec = service.last_spec().app().has_docker_rules()
                        ? context_.table.effective_spec(service)
@@ -185,7 +187,7 @@ std::optional<timestamp> copy_handler::review(service_entry& service) {
   if (may_leave)
     app.clear_unreachable_strategy();
   watch.replace_lost = !may_leave && has_lost_configuration(service, *spec);
-  auto is_behind = may_leave && has_later_upload(*spec, service.target());
+  auto is_behind = may_leave && has_later_upload(*spec, unfinished);
   // The stated demand has the needs of the other form.
   if (std::exchange(watch.is_behind_upload, is_behind) != is_behind)
     launches_.set_demands(service.id, {}, 0, 0);

@@ -15,7 +15,7 @@ namespace agora::service {
 /// - A release starts first, after an answer that is newer than the release.
 /// - If the volume cannot be had, instances run elsewhere on the copy. That is
 ///   read-only, so no write can be lost.
-/// - So does the earlier version while a release waits, as after a failed
+/// - So does the earlier version while a release waits or has failed, as in a
 ///   migration: the volume has that release's files already.
 ///
 /// Without such an answer, the stored strategies of a single writer hold.
@@ -28,8 +28,11 @@ public:
   }
 
   /// Updates `service.copies`.
+  /// @param unfinished The app as its project's latest release has it, unless
+  ///        that has succeeded; else null.
   /// @returns when to review it again.
-  std::optional<timestamp> review(service_entry& service);
+  std::optional<timestamp> review(service_entry& service,
+                                  const Spec* unfinished);
 
   void take(const v1::Usage& answer);
 
