@@ -136,7 +136,8 @@ void job_table::add_version(job_entry& job, uint64_t version,
   job.id = definition.id();
   by_id_[job.id] = &job;
   job.versions[version] = stored_definition(definition);
-  bytes_ += bytes_of(definition);
+  // Reading sets `atMostOnce`, and erase_version() subtracts what it reads.
+  bytes_ += bytes_of(job.definition(version));
   ++roles_[definition.task().role()];
 }
 
