@@ -84,6 +84,31 @@ class FollowingTest(ListingTest):
         self.assertIn("--move-volumes",
                       self.spawn("drain", source).communicate(timeout=120)[0])
 
+    def test_moves_obey_the_constraints_of_a_job(self):
+        self.start(agents=1)
+        site = self.cluster.directory / "site.json"
+
+        def apply(*constraints):
+            site.write_text(json.dumps([
+                {"kind": "volume", "id": "/a/data", "size": 10},
+                {"kind": "job", "id": "/add", "cmd": "echo x >a/row",
+                 "constraints": constraints, **mounting("a")}]))
+            self.agora("apply", site)
+
+        apply()
+        self.agora("job", "run", "/add", "--wait")
+        self.cluster.add_agent("agent2", "--attributes", "rack:b")
+        self.cluster.add_agent("agent3", "--attributes", "rack:c")
+        apply(["rack", "IS", "c"])
+        self.assertIn("constraints of /add", self.refused(
+            "volume", "move", "/a/data", "--to", self.agent_id("agent2")))
+        drain = "drain", self.agent_id("agent1"), "--move-volumes", "--wait"
+        self.agora(*drain)
+        (moved,) = self.volumes("agent3")
+        self.assertEqual((moved / "row").read_text(), "x\n")
+        self.assertIn("drain without --move-volumes", self.refused(
+            "drain", self.agent_id("agent3"), "--move-volumes"))
+
     def test_the_volumes_of_an_idle_job_move_together(self):
         self.start(agents=1)
         site = self.cluster.directory / "site.json"

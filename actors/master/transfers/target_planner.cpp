@@ -168,16 +168,9 @@ private:
       = *state_.find_agent(id_of<agent_id>(request_.drain().agent_id()));
     for (const auto& tag : volumes_of(source.total)) {
       auto volume = *resources::of("disk", tag.volume()->size, tag);
-      auto stays = [&](const wanted_transfer& wanted) {
-        return wanted.stays() && !volumes_wanted(volume, wanted).empty();
-      };
       if (!is_movable(state_, tag))
         list_.add_warnings("volume " + tag.volume()->id
                            + " stays, because its framework cannot follow it");
-      else if (std::ranges::any_of(request_.start(), stays))
-        list_.add_warnings("volume " + tag.volume()->id
-                           + " stays, and its replica waits, because its "
-                             "constraints allow no other agent");
       else if (!is_leaving(state_.transfers(), source, volume))
         if (auto bad = add(source, volume, false))
           return bad;

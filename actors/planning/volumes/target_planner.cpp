@@ -76,30 +76,6 @@ status apply_constraints(const target_planner& facts, const json_value& user,
   return {};
 }
 
-/// Whether every app on these volumes has an instance on another agent, which
-/// serves while this one waits.
-bool has_replicas(const target_planner& facts, const wanted_transfer& wanted) {
-  auto is_replicated = false;
-  for (const auto& user : facts.users) {
-    if (std::ranges::none_of(wanted.volumes(), [&](const std::string& id) {
-          return mounts(user, wanted.role(), id);
-        }))
-      continue;
-    is_replicated
-      = std::ranges::any_of(facts.users, [&](const json_value& peer) {
-          if (peer["id"].text() != user["id"].text()
-              || peer["role"].text() != wanted.role()
-              || peer["isSuspended"].is_true())
-            return false;
-          auto agent = destination_of(facts, peer);
-          return !agent.empty() && agent != wanted.source();
-        });
-    if (!is_replicated)
-      return false;
-  }
-  return is_replicated;
-}
-
 } // namespace
 
 v1::Offer place_of_agent(const session::AgentSummary& agent) {
@@ -193,9 +169,12 @@ status target_planner::narrow_drain(const std::string& agent,
     if (auto bad = narrow(wanted))
       return bad;
     // As a database with three members on three machines.
-    if (wanted.targets_size() == 1 && wanted.targets(0) == agent
-        && has_replicas(*this, wanted))
-      wanted.set_stays(true);
+    if (wanted.targets_size() == 1 && wanted.targets(0) == agent)
+      return fail(errc::conflict,
+                  "constraints allow no other agent for volume "
+                    + volume_id(one)
+                    + "; move the others with `agora volume move`, and drain "
+                      "without --move-volumes");
   }
   return {};
 }
