@@ -2,13 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """A project's token does its daily work, and its definitions stay within."""
 
+import contextlib
 import json
+import pathlib
 import socket
 import subprocess
 
 from cluster import BIN, INHERITED, eventually
+from images import entry, write_layout
 from projects import SHARED, TASK, ProjectsBase
+from registries import MockRegistry
 from secure import marathon
+
+
+def read_if_alive(file):
+    with contextlib.suppress(OSError):
+        return file.read_bytes()
+    return b""
 
 
 class ProjectWorkTest(ProjectsBase):
@@ -17,6 +27,91 @@ class ProjectWorkTest(ProjectsBase):
 
     def send(self, method, path, body=None):
         return self.http(self.root, method, path, self.shop, body)
+
+    def up(self, services, *flags):
+        """Releases the project /shop, and returns all that the tool says."""
+        file = self.cluster.directory / "compose.yaml"
+        file.write_text(json.dumps({"name": "shop", "services": {
+            name: {"image": self.image, "network_mode": "none",
+                   "stop_grace_period": "0s", **keys}
+            for name, keys in services.items()}}))
+        done = self.tool("up", "-f", file, "--wait", "--remove-orphans", *flags,
+                         token=self.shop)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout + done.stderr
+
+    def test_a_release_keeps_what_its_files_do_not_name(self):
+        self.addCleanup(self.ci, "down", "-p", "shop", "--volumes")
+
+        def up(version, backup=None, **keys):
+            own = {"minReadySeconds": 0}
+            if backup is not None:
+                own["backup"] = backup
+            environment = {"V": f"value-{version}"}
+            return self.up({
+                "site": {"command": "sleep 901", "environment": environment,
+                         "x-agora": own, **keys},
+                "mail": {"command": "true", "environment": environment,
+                         "x-agora": {"schedule": "@yearly"}}})
+
+        def assert_state(count, is_suspended, has_backup):
+            eventually(lambda: count == len([
+                file for file in pathlib.Path("/proc").glob("*/cmdline")
+                if read_if_alive(file) == b"sleep\000901\000"]))
+            app = json.loads(self.send("GET", "/v2/apps/shop/site")[1])["app"]
+            job = json.loads(self.send("GET", "/agora/jobs/shop/mail")[1])
+            self.assertEqual((app["instances"], job["suspended"]),
+                             (count, is_suspended))
+            eventually(lambda: has_backup == (
+                "/shop/site/_backup" in self.ci("job", "list")))
+
+        up(1)
+        up(2, {"to": "nowhere", "command": "true", "restore": "true"})
+        self.ci("app", "scale", "/shop/site", "2", "--wait")
+        self.ci("job", "suspend", "/shop/mail")
+        plan = up(3)
+        self.assertIn("restarts its instances\n    changes env.V\n", plan)
+        self.assertNotIn("value-", plan)
+        assert_state(2, True, True)
+        self.ci("app", "scale", "/shop/site", "0", "--wait")
+        self.ci("project", "rollback", "shop", "1", "--wait")
+        assert_state(0, True, True)
+        self.assertIn("instances: 0 -> 1", up(1, {}, scale=1))
+        assert_state(1, True, False)
+        self.ci("job", "resume", "/shop/mail")
+        up(1, scale=2)
+        up(1)
+        assert_state(1, False, False)
+
+    def test_a_release_holds_the_images_of_its_jobs(self):
+        self.addCleanup(self.ci, "down", "-p", "shop", "--volumes")
+
+        def push(build):
+            return write_layout(self.cluster.directory / "moving",
+                                [entry("build", build)])
+
+        def build_of(job):
+            self.ci("job", "run", f"/shop/{job}", "--wait")
+            return self.ci("job", "logs", f"/shop/{job}").split()[-1]
+
+        registry = self.enterContext(MockRegistry(push(b"first")))
+        job = {"image": f"{registry.address}/moving:latest",
+               "command": "cat /build", "x-agora": {"schedule": "@yearly"}}
+        self.up({"daily": job})
+        push(b"second")
+        self.assertEqual(build_of("daily"), "first")
+        self.assertIn("nothing to change", self.up({"daily": job}))
+        both = {"daily": job, "added": job}
+        self.up(both)
+        self.assertEqual(build_of("added"), "first")
+        registry.faults["manifests"] = [404] * 20
+        with self.assertRaisesRegex(AssertionError, "nothing was released"):
+            self.up(both, "--pull")
+        registry.faults.clear()
+        self.up(both, "--pull")
+        self.assertEqual(build_of("daily"), "second")
+        self.ci("project", "rollback", "shop", "--wait")
+        self.assertEqual(build_of("daily"), "first")
 
     def test_tokens_show_their_project(self):
         self.assertIn("ci: operator of project /shop", self.ci("whoami"))

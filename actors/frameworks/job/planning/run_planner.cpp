@@ -64,7 +64,12 @@ bool gives_way(const job_context& context, const active_run& run) {
   auto has_failed = [](const auto& entry) {
     return entry.second.failures() > 0;
   };
-  if (run.record.has_backfill() || run.record.stopping()
+  const auto& record = run.record;
+  // A planned run would not do the work that a user has asked for.
+  auto is_own_work = record.has_backfill() || record.has_retried_at()
+                     || !record.parameters().empty()
+                     || !record.arguments().empty();
+  if (is_own_work || record.stopping()
       || context.jobs.find(run.record.job())->overlap != Job::FORBID
       || std::ranges::none_of(run.attempts, has_failed))
     return false;

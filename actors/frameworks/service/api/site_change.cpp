@@ -52,6 +52,7 @@ Spec read_released_app(json_value object, const service_table& table,
   if (const auto* present = table.target_of(object["id"].text()))
     keep_unnamed_keys(fields, *present, found);
   auto spec = read_site_service(object.set("fields", fields), table, found);
+  spec.set_scaled_by_hand(!names_count && !fields["instances"].is_null());
   if (names_count)
     spec.set_released_instances(spec.app().instances());
   return spec;

@@ -301,7 +301,7 @@ deployment_handler::roll_back(const std::string& id, const rollout_end& end,
       } else if (record.has_target() && holds_work(context_.table, member)) {
         // Only a deletion destroys data, or ends a framework's tasks.
         set_instances(spec.emplace(record.target()), 0);
-        spec->set_released_instances(0);
+        spec->clear_scaled_by_hand();
         kept.push_back(member);
       }
     }

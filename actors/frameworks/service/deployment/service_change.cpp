@@ -221,6 +221,17 @@ void withdraw_suspended_canary(Spec& spec, const service_entry& service,
   found.warn(service.id, "a scale to 0 withdraws its canary");
 }
 
+/// An edit keeps the mark, and one that changes the count is a scale too. A
+/// project's release decides for itself.
+/// @param present Null for a new service.
+void mark_scale_by_hand(Spec& spec, const Spec* present, bool is_scale) {
+  if (is_scale
+      || (present != nullptr && !spec.has_config() && !spec.has_scaled_by_hand()
+          && (present->scaled_by_hand()
+              || present->app().instances() != spec.app().instances())))
+    spec.set_scaled_by_hand(true);
+}
+
 /// Which of the keys are set whose 0 means something else than their absence.
 std::vector<bool> presence_of(const Spec& spec) {
   const auto& app = spec.app();
@@ -325,6 +336,7 @@ void prepare_change(service_change& change, const service_table& table,
     if (service != nullptr)
       inherit_image_volumes(service->last_spec().app(), *spec->mutable_app());
     keep_autoscaled_count(*spec, change, table, found);
+    mark_scale_by_hand(*spec, table.target_of(id), change.scaled.contains(id));
     // After a restore, a change starts from the version that orphans run.
     const auto* running = service != nullptr ? orphan_spec(*service) : nullptr;
     const auto* present = running != nullptr ? running : table.target_of(id);

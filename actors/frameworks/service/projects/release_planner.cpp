@@ -23,30 +23,39 @@ json_value fields_of(const ReleaseRecord::Job& job) {
   return parsed ? std::move(*parsed) : json_value{};
 }
 
-/// Whether no release has given the app its count. A daemon's count follows
-/// from its agents.
+/// A daemon's count follows from its agents, and the autoscaler changes any
+/// count but 0.
 bool has_own_count(const Spec& spec) {
-  return !spec.app().daemon()
-         && (!spec.has_released_instances()
-             || spec.released_instances() != spec.app().instances());
+  const auto& app = spec.app();
+  return spec.scaled_by_hand() && !app.daemon()
+         && (!app.has_autoscale() || app.instances() == 0);
 }
 
-/// A rollback must neither undo a scale by hand, nor end backups or let them
-/// expire sooner.
-void keep_present_settings(Spec& returning, const Spec& present) {
-  if (returning.has_released_instances())
-    set_instances(returning, returning.released_instances());
-  else if (has_own_count(present) && !returning.app().daemon())
+/// A rollback must not undo a scale by hand, unless its files name the count.
+void keep_present_count(Spec& returning, const Spec& present) {
+  returning.set_scaled_by_hand(has_own_count(present)
+                               && !returning.has_released_instances()
+                               && !returning.app().daemon());
+  if (returning.scaled_by_hand())
     set_instances(returning, present.app().instances());
-  if (!present.app().has_backup())
+  else if (returning.has_released_instances())
+    set_instances(returning, returning.released_instances());
+}
+
+/// A rollback must neither end backups nor let them expire sooner. But a
+/// version's own command is the one that suits its image.
+void keep_present_backup(App& returning, const Backup& present) {
+  if (returning.has_backup()) {
+    if (present.keep() > returning.backup().keep())
+      returning.mutable_backup()->set_keep(present.keep());
     return;
-  auto app = returning.app();
-  *app.mutable_backup() = present.app().backup();
+  }
+  *returning.mutable_backup() = present;
   // The earlier version may have nothing to back up.
   findings unfit;
-  validate_backup(app, "", unfit);
-  if (unfit.errors.empty())
-    *returning.mutable_app() = std::move(app);
+  validate_backup(returning, "", unfit);
+  if (!unfit.errors.empty())
+    returning.clear_backup();
 }
 
 void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
@@ -59,7 +68,9 @@ void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
                   + " would start on empty volumes; bring it back with `agora "
                     "app restore` first");
   if (present != nullptr)
-    keep_present_settings(spec, *present);
+    keep_present_count(spec, *present);
+  if (present != nullptr && present->app().has_backup())
+    keep_present_backup(*spec.mutable_app(), present->app().backup());
   // A restart since then is no reason for another one.
   if (present != nullptr && is_same_config(*present, spec))
     spec.set_config(present->config());
@@ -107,12 +118,12 @@ void keep_unnamed_keys(json_value& fields, const Spec& present,
   // An autoscaled app keeps any count but 0 by itself.
   if (fields["instances"].is_null() && has_own_count(present)
       && flag_in(fields["daemon"]) != true
-      && app.instances() != App::default_instance().instances()
       && (app.instances() == 0 || is_blank(fields["autoscale"]))) {
     fields.set("instances", app.instances());
-    found.warn("/instances", "stays at " + std::to_string(app.instances())
-                               + ", since the files name no replicas; `agora "
-                                 "app scale` changes it");
+    if (app.instances() != App::default_instance().instances())
+      found.warn("/instances", "stays at " + std::to_string(app.instances())
+                                 + ", since the files name no replicas; `agora "
+                                   "app scale` changes it");
   }
   if (fields["backup"].is_null() && app.has_backup()) {
     fields.set("backup", write_definition(app.backup()));
@@ -149,7 +160,9 @@ bool has_same_apps(const ReleaseRecord& left, const ReleaseRecord& right) {
     auto other = right.apps().at(id);
     other.set_config(entry.second.config());
     if (other.app().has_autoscale()
-        || (has_own_count(other) && has_own_count(entry.second)))
+        || ((has_own_count(other) || has_own_count(entry.second))
+            && !other.has_released_instances()
+            && !entry.second.has_released_instances()))
       set_instances(other, entry.second.app().instances());
     return is_same_target(entry.second, other)
            && left.rules().contains(id) == right.rules().contains(id);
@@ -243,6 +256,7 @@ rollback_plan plan_rollback(const ReleaseRecord& earlier,
     if (!table.reservations_of(id).empty()) {
       set_instances(spec.emplace(entry.second), 0);
       spec->set_released_instances(0);
+      spec->clear_scaled_by_hand();
     }
     if (table.rules.contains(id))
       plan.rules[id].reset();
