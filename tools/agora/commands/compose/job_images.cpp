@@ -74,8 +74,8 @@ void pin_job_image(site_object& job, const site_object* deployed,
     job.fields.set("image", deployed_image_of(deployed));
 }
 
-image_digests resolve_job_images(deployed_project& project,
-                                 const site_objects& wanted) {
+result<image_digests> resolve_job_images(deployed_project& project,
+                                         const site_objects& wanted) {
   auto pulls = project.settings.pull;
   std::map<std::string, std::vector<const site_object*>> jobs_by_tag;
   for (const auto& job : wanted)
@@ -94,13 +94,16 @@ image_digests resolve_job_images(deployed_project& project,
   for (const auto& [tag, jobs] : jobs_by_tag) {
     auto digest = running.contains(tag) ? running.at(tag)
                                         : await_digest(look_ups.at(tag));
-    if (digest)
+    if (digest) {
       for (const auto* job : jobs)
         resolved[job->id] = *digest;
-    else
-      print_site_messages(
-        "warning: ",
-        {"the digest of " + tag + " is not known: " + text_of(digest.error())});
+      continue;
+    }
+    auto text
+      = "the digest of " + tag + " is not known: " + text_of(digest.error());
+    if (pulls)
+      return fail(errc::launch_failed, text + "; nothing was released");
+    print_site_messages("warning: ", {text});
   }
   return resolved;
 }

@@ -20,8 +20,10 @@ void pin_job_image(site_object& job, const site_object* deployed,
 
 /// Finds the digests that the jobs among `wanted` lack. A tag means what the
 /// project runs by that name, or else what an agent gets from the registry.
-/// @returns them by the job's id. For a failure, it only warns.
-image_digests resolve_job_images(deployed_project& project,
-                                 const site_objects& wanted);
+/// @returns them by the job's id. A failed look-up is a warning, but with
+/// --pull
+///          an error: new apps would run beside an old migration.
+result<image_digests> resolve_job_images(deployed_project& project,
+                                         const site_objects& wanted);
 
 } // namespace agora::compose

@@ -236,7 +236,10 @@ struct project_starter {
       outdated.merge(stopped_apps(project));
     if (!project.settings.dry_run) {
       name_images();
-      job_digests = resolve_job_images(project, site.objects);
+      auto digests = resolve_job_images(project, site.objects);
+      if (!digests)
+        return digests.error();
+      job_digests = std::move(*digests);
       if (project.options.docker_rules)
         uninspected = inspect_images(project, site.objects);
     }
@@ -301,7 +304,9 @@ struct project_starter {
                       : "a dry run sees no change in the sources of an image\n"}
         + (site.uploads.empty()
              ? ""
-             : "a dry run does not compare binds with their volumes\n"));
+             : "a dry run does not compare binds with their volumes\n")
+        + (app.pull ? "a dry run does not see which jobs get a new image\n"
+                    : ""));
     auto text
       = site.group
         + (app.wait ? " is up\n"
