@@ -171,12 +171,12 @@ class ComposeTest(unittest.TestCase):
     def test_names_resolve_at_the_address_of_dockers_resolver(self):
         self.enter("asks")
         # A port of the host and an internal network each have their own rules.
-        self.write({
+        services = {
             "db": {**IDLE, "networks": ["back"], "expose": [8080]},
             "web": {**IDLE, "networks": ["back", "default"], "x-agora": {
                 "minReadySeconds": 0, "container": {"portMappings": [
-                    {"containerPort": 8080, "hostPort": 0}]}}}},
-            networks={"back": {"internal": True}})
+                    {"containerPort": 8080, "hostPort": 0}]}}}}
+        self.write(services, networks={"back": {"internal": True}})
         self.type("agora up --wait")
         # A query for the address of `db`, after its length.
         query = "0014 0001 0100 0001 0000 0000 0000 026462 00 0001 0001"
