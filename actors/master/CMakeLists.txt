@@ -8,6 +8,7 @@ agora_library(actors/master_decisions
           access/confinement_planner.cpp access/credential_listing.cpp
           access/credential_table.cpp access/framework_names.cpp
           access/host_rules.cpp access/key_ring.cpp access/launch_access.cpp
+          access/task_secrets.cpp
           access/user_lists.cpp access/cluster_name.cpp
           access/login_planner.cpp
           agents/agent_admission.cpp agents/agent_desk.cpp
