@@ -272,6 +272,12 @@ class BuildsTest(unittest.TestCase):
         self.assertEqual(release("base"), ["two", "two"])
         self.type("agora down -p both")
 
+    def test_a_registry_that_is_down_starts_no_build(self):
+        self.enter("outage", {"Dockerfile": BASE, "compose.yaml": {"services": {
+            "web": {"build": ".", "image": "localhost:1/web", "scale": 0}}}})
+        self.assertNotIn("STEP", self.type("agora up --wait"))
+        self.type("agora down")
+
     def test_bad_input_is_refused_before_any_upload(self):
         self.enter("large", {"Dockerfile": BASE, "videos/a": "", "src/a": ""})
         self.assertIn("EXPOSE", self.type("agora up --domain a.example", 2))

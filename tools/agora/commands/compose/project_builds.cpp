@@ -9,7 +9,6 @@
 #include "tools/agora/commands/compose/image_builder.hpp"
 #include "tools/agora/commands/compose/project_rules.hpp"
 #include "tools/agora/commands/compose/release_client.hpp"
-#include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <algorithm>
@@ -59,10 +58,7 @@ image_source source_of_image(const std::string& image,
     return image_source::unknown;
   const auto& labels = old->fields["labels"];
   const auto& last = old->fields["container"]["docker"]["image"].text();
-  auto was_built = labels[built_as_label].is_null()
-                     ? is_built_image(last)
-                     : labels[built_as_label].text() == with_default_tag(image);
-  if (was_built)
+  if (labels[built_as_label].text() == with_default_tag(image))
     return pull_policy == "always" ? image_source::unknown
                                    : image_source::build;
   // A job's image is followed by its digest.
@@ -174,10 +170,8 @@ std::set<std::string> project_builds::names_to_build() const {
     return names.contains(with_default_tag(service.fields["image"].text()));
   });
   if (!project.settings.dry_run && !site.needs_decision())
-    for (const auto& image : missing_images(project, undecided)) {
-      print_site_messages("", {image + " cannot be pulled, so it is built"});
+    for (const auto& image : missing_images(project, undecided))
       names.insert(with_default_tag(image));
-    }
   return names;
 }
 
@@ -216,7 +210,7 @@ status project_builds::assume() {
       return false;
     model_path path{"services", request.service, "build"};
     site.findings.push_back({source.place_of(path), join_words(path, "."),
-                             "nothing is built if its image can be pulled",
+                             "nothing is built if its image exists",
                              "give --build"});
     return true;
   });

@@ -3,6 +3,7 @@
 #include "tools/agora/commands/compose/project_rules.hpp"
 
 #include "runtime/contract/codes.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
@@ -44,14 +45,6 @@ json_value role_of(const deployed_project& project, const site_object& app) {
                                     is_shared)
            ? json_value{default_volume_role}
            : role;
-}
-
-/// Whether an agent has tried, or the masters have refused. A timeout says
-/// nothing about the image.
-bool is_refused_image(const result<json_value>& run) {
-  return !run
-         && (code_of(run.error()) == errc::launch_failed
-             || code_of(run.error()) == errc::permission_denied);
 }
 
 /// Has an agent pull each image of `services`, and report its VOLUMEs.
@@ -129,9 +122,20 @@ json_value inspection_keys(const deployed_project& project,
 std::set<std::string> missing_images(deployed_project& project,
                                      const site_objects& services) {
   std::set<std::string> images;
-  for (const auto& [image, run] : run_inspections(project, services))
-    if (is_refused_image(run))
+  for (const auto& [image, run] : run_inspections(project, services)) {
+    if (run)
+      continue;
+    // A registry that is down must not put this folder in a tag's place. A
+    // run's attempt has only the sentence of its last status.
+    auto why = text_of(run.error());
+    if (stored_wording::cause_in(why).kind() == v1::TaskCause::IMAGE_MISSING) {
+      print_site_messages("building in place of the pull: ", {why});
       images.insert(image);
+    } else {
+      print_site_messages(
+        "warning: ", {image + " may exist, so only --build builds it: " + why});
+    }
+  }
   return images;
 }
 

@@ -29,7 +29,8 @@ json_value inspection_keys(const deployed_project& project,
 /// The scheduler's views of the project's apps; empty if it does not tell.
 json_array health_of_apps(const deployed_project& project);
 
-/// The images of `services` that an agent has tried to pull, and could not.
+/// Has agents pull the images of `services`, and prints each failure.
+/// @returns those that their registries do not have, or deny.
 std::set<std::string> missing_images(deployed_project& project,
                                      const site_objects& services);
 
