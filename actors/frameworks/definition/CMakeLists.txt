@@ -13,7 +13,7 @@ agora_library(actors/frameworks/definition ACTORS
           launch/app_executor.cpp launch/task_info.cpp launch/task_needs.cpp short/short_keys.cpp
           external_volumes.cpp shared_volumes.cpp
           docker_rules.cpp task_files.cpp project_keys.cpp
-          key_guards.cpp published_keys.cpp
+          key_guards.cpp published_keys.cpp derived_tasks.cpp
           short/short_keys_writer.cpp short/volumes_key.cpp cluster_keys.cpp
   DEPENDS agora::actors_frameworks_definition_ids agora::service_proto
           agora::actors_frameworks_kit_placement agora::runtime_json

@@ -3,9 +3,9 @@
 #include "actors/frameworks/service/preparation/step_task.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/derived_tasks.hpp"
 #include "actors/frameworks/service/configuration/instance_files.hpp"
 #include "actors/frameworks/service/model/pinned_images.hpp"
-#include "runtime/process/files/file_commands.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,19 +13,6 @@
 namespace agora::service {
 
 namespace {
-
-/// A step's `args` begin with a program, so no entrypoint may precede them.
-void drop_entrypoint(App& task) {
-  auto& docker = *task.mutable_container()->mutable_docker();
-  for (auto& one : std::exchange(*docker.mutable_parameters(), {}))
-    if (one.key() != "entrypoint")
-      *docker.add_parameters() = std::move(one);
-  if (task.args().empty())
-    return;
-  auto& none = *docker.add_parameters();
-  none.set_key("entrypoint");
-  none.set_value("");
-}
 
 /// A step would wait for ever for a volume that the old version still has.
 void drop_persistent_volumes(AppContainer& container) {
@@ -57,13 +44,8 @@ App task_of_step(const service_scope& scope, const Spec& spec,
 App task_of_console(const service_scope& scope, const Spec& spec,
                     const address_lists& lists) {
   auto task = spec.app();
-  task.clear_cmd();
-  task.clear_args();
-  for (const auto* word : {files::command_program, files::command_flag, "wait"})
-    task.add_args(word);
-  drop_entrypoint(task);
+  make_idle(task);
   drop_persistent_volumes(*task.mutable_container());
-  task.clear_init();
   return without_instance(std::move(task), scope, spec, lists, 0);
 }
 
@@ -84,14 +66,7 @@ App without_instance(App task, const service_scope& scope, const Spec& spec,
   for (const auto& [name, value] : variables)
     task.mutable_env()->insert({name, value});
   use_pinned_image(spec, task);
-  task.clear_port_definitions();
-  task.clear_require_ports();
-  task.clear_labels();
-  if (task.has_docker_rules())
-    task.mutable_docker_rules()->Clear();
-  // A preemption would fail the release.
-  task.clear_preemptible();
-  task.clear_priority();
+  drop_instance_keys(task);
   return task;
 }
 

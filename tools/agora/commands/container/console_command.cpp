@@ -3,9 +3,9 @@
 #include "tools/agora/commands/container/console_command.hpp"
 
 #include "actors/frameworks/definition/container_codec.hpp"
+#include "actors/frameworks/definition/derived_tasks.hpp"
 #include "actors/frameworks/job/model/job_codec.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/process/files/file_commands.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"
@@ -50,26 +50,8 @@ result<json_value> console_of_job(json_value definition) {
   console.set_at_most_once(true);
   *console.mutable_parameters() = original.parameters();
   auto& task = *console.mutable_task() = original.task();
-  task.clear_cmd();
-  task.clear_args();
-  for (const auto* word : {files::command_program, files::command_flag, "wait"})
-    task.add_args(word);
-  auto& docker = *task.mutable_container()->mutable_docker();
-  for (auto& parameter : std::exchange(*docker.mutable_parameters(), {}))
-    if (parameter.key() != "entrypoint")
-      *docker.add_parameters() = std::move(parameter);
-  auto& entrypoint = *docker.add_parameters();
-  entrypoint.set_key("entrypoint");
-  entrypoint.set_value("");
-  task.clear_init();
-  task.clear_port_definitions();
-  task.clear_require_ports();
-  task.clear_labels();
-  task.clear_preemptible();
-  task.clear_priority();
-  // It must start while the apps that the job waits for are down.
-  if (task.has_docker_rules())
-    task.mutable_docker_rules()->Clear();
+  service::make_idle(task);
+  service::drop_instance_keys(task);
   return jobs::write_job(console);
 }
 
