@@ -344,6 +344,7 @@ class BuildsTest(unittest.TestCase):
         # A zombie would keep the builder from ending by itself.
         wait("buildah is reaped", lambda: "buildah" not in self.type(
             "ps ax -o comm"))
+        self.assertIn("job /gone/up.", self.type("agora down --dry-run"))
         self.assertTrue(builders())
         self.type("agora down --wait-timeout 60s")
         self.assertFalse(builders())

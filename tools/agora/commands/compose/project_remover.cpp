@@ -7,6 +7,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
+#include "tools/agora/commands/container/console_command.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 
@@ -94,7 +95,8 @@ status project_remover::await_tasks(
     return path.starts_with(project.group + "/")
            && std::ranges::none_of(
              project.present, [&](const site_object& one) {
-               return (path == one.id || path == one.id + before_job_suffix)
+               return (path == one.id || path == one.id + before_job_suffix
+                       || path.starts_with(one.id + console_infix))
                       && !project.owns(one);
              });
   };
@@ -112,9 +114,9 @@ status project_remover::await_tasks(
 status project_remover::remove(site_plan& plan) const {
   auto deadline
     = std::chrono::steady_clock::now() + project.settings.wait_timeout;
-  if (auto failed = shim_job::remove_leftovers(project))
-    return failed;
   if (auto failed = project.apply(plan, true))
+    return failed;
+  if (auto failed = shim_job::remove_leftovers(project))
     return failed;
   if (auto failed = await_tasks(deadline))
     return failed;
@@ -147,6 +149,11 @@ result<site_plan> project_remover::show_plan() const {
                                            {"action", "delete"},
                                            {"tenant", project.listing.tenant}});
   };
+  auto leftovers = shim_job::list_leftovers(project);
+  if (!leftovers)
+    return leftovers.error();
+  for (const auto& id : *leftovers)
+    add("job", id);
   for (const auto& id : deleted)
     add("volume", id);
   for (const auto& [kind, id] : also_listed)

@@ -156,23 +156,40 @@ bool shim_job::is_leftover(const deployed_project& project,
          && project.owns(object);
 }
 
-status shim_job::remove_leftovers(const deployed_project& project) {
-  auto api = project.cluster.scheduler(project.listing.tenant);
-  api.repeat_changes();
-  auto all = api.get_pages(
-    "/agora/jobs?prefix=" + percent_encode(project.group + "/") + "&", "jobs");
+result<std::vector<std::string>>
+shim_job::list_leftovers(const deployed_project& project) {
+  auto all = project.cluster.scheduler(project.listing.tenant)
+               .get_pages("/agora/jobs?prefix="
+                            + percent_encode(project.group + "/") + "&",
+                          "jobs");
   if (!all)
     return all.error();
+  // A console outlives its service, so only another's object disowns it.
   auto is_own_console = [&](const std::string& id) {
-    return std::ranges::any_of(project.present, [&](const site_object& object) {
-      return id.starts_with(object.id + console_infix) && project.owns(object);
-    });
+    return id.find(console_infix) != std::string::npos
+           && std::ranges::none_of(
+             project.present, [&](const site_object& object) {
+               return id.starts_with(object.id + console_infix)
+                      && !project.owns(object);
+             });
   };
+  std::vector<std::string> ids;
   for (const auto& job : (*all)["jobs"].items())
     if (const auto& id = job["id"].text();
         id.starts_with(project.group + shim_job_prefix) || is_own_console(id))
-      if (auto failed = remove_temporary_job(api, id))
-        return failed;
+      ids.push_back(id);
+  return ids;
+}
+
+status shim_job::remove_leftovers(const deployed_project& project) {
+  auto ids = list_leftovers(project);
+  if (!ids)
+    return ids.error();
+  auto api = project.cluster.scheduler(project.listing.tenant);
+  api.repeat_changes();
+  for (const auto& id : *ids)
+    if (auto failed = remove_temporary_job(api, id))
+      return failed;
   return {};
 }
 

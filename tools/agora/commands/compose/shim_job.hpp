@@ -30,8 +30,11 @@ public:
   static bool is_leftover(const deployed_project& project,
                           const site_object& object);
 
-  /// Removes the project's jobs of this kind and its services' consoles, which
-  /// no listing of its objects has. Their clients may have been killed.
+  /// The ids of the project's jobs of this kind and of its consoles, which no
+  /// listing of its objects has. Their clients may have been killed.
+  static result<std::vector<std::string>>
+  list_leftovers(const deployed_project& project);
+
   static status remove_leftovers(const deployed_project& project);
 
 private:
