@@ -3,6 +3,7 @@
 #include "actors/agent/isolation/image_conventions.hpp"
 
 #include "actors/agent/isolation/host_view.hpp"
+#include "actors/agent/isolation/withdrawn_uploads.hpp"
 #include "actors/agent/sandbox/volume_files.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/isolation/image_config.hpp"
@@ -140,7 +141,7 @@ status adapt_volumes(const container_start& what,
         return fail(errc::io_failed,
                     "cannot change the group of " + path.string());
     }
-  return {};
+  return undo_withdrawn_uploads(what, work_dir);
 }
 
 } // namespace agora

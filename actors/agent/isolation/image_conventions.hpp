@@ -25,6 +25,7 @@ bool starts_in_root(const container_start& what,
 /// Gives each persistent volume of root the group of the image's directory that
 /// it covers. The server can then enter it after its entrypoint has dropped
 /// root. With Docker's defaults, an empty volume gets a copy of that directory.
+/// After a rollback, the volume of a bind gets its earlier files back.
 /// @returns errc::io_failed.
 status adapt_volumes(const container_start& what,
                      const std::filesystem::path& image,

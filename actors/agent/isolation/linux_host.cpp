@@ -19,7 +19,6 @@
 #include "actors/agent/isolation/image_data.hpp"
 #include "actors/agent/isolation/isolation_planner.hpp"
 #include "actors/agent/isolation/kept_files.hpp"
-#include "actors/agent/isolation/withdrawn_uploads.hpp"
 #include "actors/agent/network/task_attachment.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "actors/agent/sandbox/tree_removal.hpp"
@@ -271,8 +270,6 @@ public:
     if (auto err = prepare_volumes(what, work_dir_))
       return err;
     if (auto err = adapt_volumes(what, images_.lease_of(key), work_dir_))
-      return err;
-    if (auto err = undo_withdrawn_uploads(what, work_dir_))
       return err;
     if (auto err = builds_.take(what))
       return err;
