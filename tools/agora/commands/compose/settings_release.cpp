@@ -60,8 +60,10 @@ struct settings_starter {
           != before.objects[i].fields["image"].text())
         renewed.push_back(after.objects[i]);
     auto digests = resolve_job_images(project, renewed);
+    if (!digests)
+      return digests.error();
     for (auto& object : wanted)
-      pin_job_image(object, nullptr, digests);
+      pin_job_image(object, nullptr, *digests);
     // Without a new volume, the data in a new VOLUME would end with the
     // container.
     auto known = project.options.image_volumes;
