@@ -113,6 +113,15 @@ class ProjectWorkTest(ProjectsBase):
         self.ci("project", "rollback", "shop", "--wait")
         self.assertEqual(build_of("daily"), "first")
 
+    def test_a_release_corrects_a_scheduled_service_that_fails(self):
+        self.addCleanup(self.ci, "down", "-p", "shop", "--volumes")
+        job = {"restart": "unless-stopped", "x-agora": {"schedule": "R//PT2S"}}
+        for word, status in ("broken", 1), ("corrected", 0):
+            self.up({"night": {**job, "command": [
+                "sh", "-c", f"echo {word}; exit {status}"]}})
+            eventually(lambda: word in self.tool(
+                "logs", "/shop/night", token=self.shop).stdout)
+
     def test_tokens_show_their_project(self):
         self.assertIn("ci: operator of project /shop", self.ci("whoami"))
         self.assertRegex(self.agora("token", "list"), r" ci .* /shop\n")
