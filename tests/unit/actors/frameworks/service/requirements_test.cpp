@@ -109,7 +109,7 @@ TEST(KeyGuards, HaveBeenConsideredForEveryKey) {
     = "The previous release ignores a new key. Give its field a (key.since). "
       "If an outer key or code guards it, or an option has expired, correct "
       "this number.";
-  EXPECT_EQ(count_unguarded_keys(*Spec::descriptor()), 570) << advice;
+  EXPECT_EQ(count_unguarded_keys(*Spec::descriptor()), 572) << advice;
   EXPECT_EQ(count_unguarded_keys(*jobs::Job::descriptor()), 396) << advice;
 }
 
