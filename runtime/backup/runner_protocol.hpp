@@ -21,9 +21,9 @@ inline constexpr const char* volumes = "volumes";
 inline constexpr const char* identities = "identities";
 /// A link whose target is the machine's name.
 inline constexpr const char* host = "host";
-/// A link to one of these two, if a backup names no form and so the agent has
-/// chosen one. For the second, `volumes` are empty at first. The agent fills
-/// them in place of running a command: see `log` and `end`.
+/// A link to `paused_form`, if a backup names no form. Its `volumes` are empty
+/// at first. The agent fills them in place of running a command: see `log` and
+/// `end`.
 inline constexpr const char* form = "form";
 inline constexpr const char* snapshot_form = "snapshot";
 inline constexpr const char* paused_form = "paused";

@@ -17,7 +17,7 @@
 #include <sys/vfs.h>
 
 #include <climits>
-#include <set>
+#include <unistd.h>
 
 namespace agora {
 
@@ -67,30 +67,14 @@ result<fs::path> snapshot_volume(const fs::path& own, const fs::path& volume) {
     wanted.fd = source.get();
     wanted.flags = BTRFS_SUBVOL_RDONLY;
     name.copy(wanted.name, BTRFS_SUBVOL_NAME_MAX);
-    if (::ioctl(open_directory(place).get(), BTRFS_IOC_SNAP_CREATE_V2, &wanted)
-        != 0)
+    // Otherwise a file that was never synced can be empty in the snapshot.
+    if (::syncfs(source.get()) != 0
+        || ::ioctl(open_directory(place).get(), BTRFS_IOC_SNAP_CREATE_V2,
+                   &wanted)
+             != 0)
       return path_failure("take a snapshot of", top, errno);
   }
   return link / real.lexically_relative(top);
-}
-
-/// For a backup that names no form: takes a snapshot if that shows all volumes
-/// at one moment.
-/// @returns the target of runner::form.
-const char* choose_form(const fs::path& own,
-                        const std::vector<worked_volume>& volumes) {
-  // Each subvolume has a device number of its own.
-  std::set<dev_t> devices;
-  for (const auto& volume : volumes) {
-    struct stat info {};
-    if (check_disk_of(volume.directory)
-        || ::stat(volume.directory.c_str(), &info) != 0)
-      return runner::paused_form;
-    devices.insert(info.st_dev);
-  }
-  return devices.size() == 1 && snapshot_volume(own, volumes[0].directory)
-           ? runner::snapshot_form
-           : runner::paused_form;
 }
 
 /// An empty directory on the volume's disk, so that a copy can share blocks.
@@ -111,11 +95,10 @@ result<fs::path> prepare_copy(const fs::path& own,
 }
 
 /// The directory that the runner gets for a volume.
-/// @param form That of a backup, if the agent has chosen it.
 result<fs::path> prepare_source(const fs::path& own,
                                 const container_config& config,
                                 const worked_volume& volume,
-                                std::string_view form, const user_ids& user) {
+                                const user_ids& user) {
   const auto& path = volume.directory;
   if (auto err = check_disk_of(path))
     return err;
@@ -123,10 +106,9 @@ result<fs::path> prepare_source(const fs::path& own,
     if (!fs::exists(path))
       return fail(errc::not_found,
                   "volume " + path.filename().string() + " has no data");
-    if (form == runner::paused_form)
+    if (!config.volume_work->has_form())
       return prepare_copy(own, volume);
-    return form == runner::snapshot_form
-               || config.volume_work->form() == v1::VolumeWork::SNAPSHOT
+    return config.volume_work->form() == v1::VolumeWork::SNAPSHOT
              ? snapshot_volume(own, path)
              : path;
   }
@@ -209,20 +191,17 @@ status make_backup_files(const fs::path& work_dir, const container_start& what,
                        : ::chown(fifo.c_str(), user->uid, user->gid))
              != 0)
       return path_failure("make", fifo, errno);
-  auto volumes = worked_volumes(work_dir, work);
-  std::string form;
-  if (work.type() == v1::VolumeWork::BACKUP && !work.has_form()) {
-    form = choose_form(own, volumes);
-    fs::create_symlink(form, files / runner::form);
-  }
-  for (const auto& one : volumes) {
-    auto source = prepare_source(own, *what.config, one, form, *user);
+  // Also on Btrfs: a snapshot can lack what a running app has not synced.
+  if (work.type() == v1::VolumeWork::BACKUP && !work.has_form())
+    fs::create_symlink(runner::paused_form, files / runner::form);
+  for (const auto& one : worked_volumes(work_dir, work)) {
+    auto source = prepare_source(own, *what.config, one, *user);
     if (!source)
       return source.error();
     fs::create_symlink(*source, own / source_links / one.name);
     // Restic reaches a linked volume only through its entries.
     if (is_mounted
-        || (work.type() == v1::VolumeWork::BACKUP && form != runner::paused_form
+        || (work.type() == v1::VolumeWork::BACKUP && work.has_form()
             && fs::is_empty(*source)))
       make_directories(files / runner::volumes / one.name, 0755);
     else

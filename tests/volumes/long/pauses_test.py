@@ -47,7 +47,7 @@ class TimedTest(PauseTest):
         """Returns the longest time for which the app's clock stood still."""
         gaps = self.sandbox(self.await_task("/db")) / "gaps"
         gaps.write_text("")
-        self.agora("volume", "backup", "/db")
+        self.agora("volume", "backup", "/db", timeout=600)
         return max(map(float, gaps.read_text().split()), default=0)
 
     def report(self, what, pauses):
@@ -196,7 +196,7 @@ class DisksTest(PauseTest):
                         == ["x" * (150 << 20) + "end"])
         self.await_no_copy()
 
-    def test_btrfs_takes_a_snapshot(self):
+    def test_btrfs_keeps_what_was_never_synced(self):
         self.fill_half("mkfs.btrfs -q")
         self.assertBackupAgrees()
-        self.assertIn("snapshot", self.agora("volume", "backups", "/db"))
+        self.assertIn("paused", self.agora("volume", "backups", "/db"))
