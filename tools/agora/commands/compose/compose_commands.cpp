@@ -40,9 +40,10 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
               "the release's commit; by default git's");
     up.option("-m,--message", flags->release.message,
               "the release's message; by default that of git's commit");
-    up.repeated("--override", flags->project.overrides, "NAME",
-                "let this secret, shell variable or .env go before the stored "
-                "settings");
+    up.repeated(
+      "--override", flags->project.overrides, "NAME",
+      "let this secret's file or shell variable replace the stored value; "
+      "`.env` lets that file add variables");
     up.flag("--pull", app.pull, pull_help);
     up.flag("--sync", flags->sync,
             "send local edits also to binds that a service has written to");

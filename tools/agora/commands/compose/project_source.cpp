@@ -136,14 +136,15 @@ status check_stored_variables(const model& source, const project_flags& flags) {
       errors.push_back(join_words(
         {"the shell's", name,
          "would replace the stored one; unset it, store it with `agora project "
-         "set`, or use it for this release with `up --override",
+         "set`, or use it until the next `up` with `up --override",
          name + "`"}));
   if (!uses.stored.empty() && !uses.of_env_file.empty() && !is_allowed(".env")
       && !is_env_file_tracked(source, flags))
     errors.push_back(
       ".env is not in git, and would add " + listed_names(uses.of_env_file)
       + " to the stored settings; move it away, store its values with `agora "
-        "project set`, or use it for this release with `up --override .env`");
+        "project set`, or add them until the next `up` with `up --override "
+        ".env`");
   return check_no_errors(errors);
 }
 
