@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/project_rules.hpp"
 
+#include "runtime/base/words.hpp"
 #include "runtime/contract/codes.hpp"
 #include "runtime/contract/stored_wording.hpp"
 #include "runtime/resources/named_volumes.hpp"
@@ -133,7 +134,8 @@ std::set<std::string> missing_images(deployed_project& project,
       images.insert(image);
     } else {
       print_site_messages(
-        "warning: ", {image + " may exist, so only --build builds it: " + why});
+        "warning: ",
+        {join_words({image, "may exist, so only --build builds it:", why})});
     }
   }
   return images;

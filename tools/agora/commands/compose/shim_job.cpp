@@ -84,7 +84,7 @@ public:
 
 private:
   live_shim_jobs() {
-    ::sem_init(&is_signalled_, 0, 0);
+    ::sem_init(&is_signalled, 0, 0);
     // An ignored signal stays so, as under nohup.
     for (auto signal : {SIGHUP, SIGINT, SIGTERM})
       if (std::signal(signal, note_signal) == SIG_IGN)
@@ -96,18 +96,18 @@ private:
     // A second Ctrl-C does not wait for a cluster that is down.
     if (signal == SIGINT)
       std::signal(SIGINT, SIG_DFL);
-    signal_ = signal;
-    ::sem_post(&is_signalled_);
+    last_signal = signal;
+    ::sem_post(&is_signalled);
   }
 
   void remove_all_at_signal() {
-    while (::sem_wait(&is_signalled_) != 0)
+    while (::sem_wait(&is_signalled) != 0)
       continue;
     const std::lock_guard guard{mutex};
     for (auto& [id, api] : clients)
       if (remove_temporary_job(api, id))
         break;
-    const int signal = signal_;
+    const int signal = last_signal;
     std::signal(signal, SIG_DFL);
     std::raise(signal);
     // Process 1 of a pipeline's container ignores that.
@@ -115,8 +115,8 @@ private:
     std::_Exit(killed_status_base + signal);
   }
 
-  static inline sem_t is_signalled_;
-  static inline std::atomic<int> signal_;
+  static inline sem_t is_signalled;
+  static inline std::atomic<int> last_signal;
 };
 
 } // namespace

@@ -163,13 +163,13 @@ void report_linked_binds(project_draft& project) {
             || !(is_writable(source) || is_writable(other)))
           continue;
         // Volumes that exist may both have data by now.
-        project.report({"services",
-                        *project.index.binds.at(source).services.begin(),
-                        "volumes"},
-                       source + " is " + plain
-                         + " through a link, but would not share its writes",
-                       "use one of these paths in both mounts",
-                       is_new(source) || is_new(other), severity::data);
+        project.report(
+          {"services", *project.index.binds.at(source).services.begin(),
+           "volumes"},
+          join_words({source, "is", plain,
+                      "through a link, but would not share its writes"}),
+          "use one of these paths in both mounts",
+          is_new(source) || is_new(other), severity::data);
       }
 }
 
