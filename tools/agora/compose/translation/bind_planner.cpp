@@ -1,5 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/words.hpp"
 #include "tools/agora/compose/translation/drafts.hpp"
 #include "tools/agora/compose/translation/local_files.hpp"
 
