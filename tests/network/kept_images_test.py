@@ -144,18 +144,16 @@ class KeptImagesTest(unittest.TestCase):
             "role": "a", "name": "own/web", "source": "x"}), 403)
 
     def test_each_service_is_built_where_it_may_run(self):
-        hosts = dict(zip("ab", self.site.masters))
         folder = self.site.directory / "placed"
-        for name in hosts:
+        # One build for each release: an unused image expires here in seconds.
+        for name, host in zip("ab", self.site.masters):
             (folder / name).mkdir(parents=True)
             (folder / name / f"source-of-{name}").touch()
             (folder / name / "Dockerfile").write_text(SERVER)
-        (folder / "compose.yaml").write_text(json.dumps({"services": {
-            name: {"build": name, "scale": 0, "deploy": {"placement": {
-                "constraints": [f"node.hostname == {host.address}"]}}}
-            for name, host in hosts.items()}}))
-        self.release("placed", "")
-        for name, host in hosts.items():
+            (folder / "compose.yaml").write_text(json.dumps({"services": {
+                name: {"build": name, "scale": 0, "deploy": {"placement": {
+                    "constraints": [f"node.hostname == {host.address}"]}}}}}))
+            self.release("placed", "")
             until("its cache has the sources", lambda: list(host.data.glob(
                 f"agent/builds/*/sources/*/*/source-of-{name}")))
 
