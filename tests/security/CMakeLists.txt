@@ -6,7 +6,8 @@ foreach(suite advise autoscale balancers catalogs certificates confinement
               missed_deletions mistakes name obstacles operators outliving_files policies
               project_releases project_removal
               project_routes project_uploads project_work
-              rotation routes secrets separation site sso tenant_images tenants
+              rotation routes secrets separation site sso stored_settings
+              tenant_images tenants
               tokens viewer)
   agora_suite(security.${suite} IMPORTS containers)
 endforeach()
