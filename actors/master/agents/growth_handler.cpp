@@ -54,6 +54,12 @@ growth_handler::plan(const request& asked, const resource_tag& volume) const {
     return fail(errc::conflict, "the resources of " + name + " are shrinking");
   if (fenced_part(context_, agent).contains(present))
     return fail(errc::conflict, "it is being moved, restored or backed up");
+  // The log's rules would refuse it with a code that counts as final.
+  if (std::ranges::any_of(agent.destroyed, [&](const auto& pending) {
+        return pending.role() == asked.call.role()
+               && pending.id() == asked.call.persistence_id();
+      }))
+    return fail(errc::conflict, name + " has yet to restore its data");
   session::ChangeResources change;
   change.mutable_agent_id()->set_value(agent.id.text());
   auto size = wanted_size(asked.call);

@@ -230,6 +230,34 @@ TEST_F(OperationsTest, RestoreIsRefusedUntilTheAgentHasRetainedTheData) {
   EXPECT_EQ(outcomes(db), words{"r FINISHED"});
 }
 
+TEST_F(OperationsTest, AGrowthWaitsUntilTheAgentHasRestoredTheData) {
+  create(volume("v"));
+  accept(db, {make_operation(operation::RETAIN, volume("v"))});
+  bench.lose(agent.session);
+  agent = attach("a1", machine);
+  session::AgentMessage moved;
+  *moved.mutable_volume_removed() = told.back().move_volume();
+  bench.from_agent(agent.session, moved);
+  bench.advance(6s);
+  accept(db, {make_operation(operation::RESTORE, volume("v"))});
+
+  v1::scheduler::Call request;
+  request.set_type(v1::scheduler::Call::GROW_VOLUME);
+  request.mutable_framework_id()->set_value(db.id);
+  auto& grow = *request.mutable_grow_volume();
+  grow.mutable_agent_id()->set_value(agent.id);
+  grow.set_role("db");
+  grow.set_persistence_id("v");
+  grow.set_size(20);
+  bench.call(db.session, request);
+  read(db.session);
+  const auto& events = all_events[db.session];
+  auto answer = std::ranges::find(events, event::VOLUME_GROWN, &event::type);
+  ASSERT_NE(answer, events.end());
+  EXPECT_TRUE(answer->volume_grown().is_transient())
+    << answer->volume_grown().error();
+}
+
 TEST_F(OperationsTest, AnOperatorsChangeFollowsALaunchThatIsInFlight) {
   bench.hold_log = true;
   launch(db, "t", "cpus:3");
