@@ -19,6 +19,12 @@ ARCHIVES = sorted(FIXTURES.glob("cluster-*"))
 CLAIM = {"id": "shop/web", "digest": "d", "since": 1234}
 
 
+def pack(cluster, archive, *paths):
+    subprocess.run(
+        ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
+         "--exclude=LOG*", "-C", cluster.directory, *paths], check=True)
+
+
 def write_credentials(archive):
     """Makes a fixture. Its login has expired, as any would after a day."""
     with Cluster(secure=True, master_flags=["--default-user", TASK_USER]) \
@@ -38,10 +44,7 @@ def write_credentials(archive):
         (home / "login.token").write_text(
             json.loads(login.data)["tokens"][0]["token"])
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", home, "master1", "shop.token",
-             "login.token"], check=True)
+        pack(cluster, archive, "master1", "shop.token", "login.token")
         # The cluster needs a leader to end its tasks.
         cluster.start("master1")
 
@@ -56,9 +59,7 @@ def write_claims(archive):
         cluster.kill("services")
         eventually(lambda: cluster.metric("master/frameworks_connected") == 0)
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", cluster.directory, "master1"], check=True)
+        pack(cluster, archive, "master1")
         cluster.start("master1")
 
 
@@ -71,9 +72,7 @@ def write_two_clients(archive):
             "--client-id", "web", "--device-client-id", "tool",
             "--device-client-secret-file", str(secret))
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", cluster.directory, "master1"], check=True)
+        pack(cluster, archive, "master1")
 
 
 def write_executor(archive):
@@ -95,9 +94,7 @@ def write_executor(archive):
                                 bearer(token.strip())).status == 401)
         for node in "master1", "agent1":
             cluster.kill(node)
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", home, "master1", "agent1"], check=True)
+        pack(cluster, archive, "master1", "agent1")
         for node in "master1", "agent1":
             cluster.start(node)
 
@@ -113,9 +110,7 @@ def write_projects(archive):
                 [BIN / "agora", "--master", cluster.master_list, "secret",
                  "set", name], input=b"x", env=cluster.environment, check=True)
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", home, "master1", "shop.token"], check=True)
+        pack(cluster, archive, "master1", "shop.token")
 
 
 def create_token_once(cluster):
@@ -130,10 +125,7 @@ def write_receipts(archive):
         home = cluster.directory
         (home / "first.token").write_text(create_token_once(cluster))
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", home, "master1", "first.token"],
-            check=True)
+        pack(cluster, archive, "master1", "first.token")
 
 
 class FixtureTest(unittest.TestCase):

@@ -55,9 +55,7 @@ def write_fixture(archive):
         cluster.kill("services")
         eventually(lambda: cluster.metric("master/frameworks_connected") == 0)
         cluster.kill("master1")
-        subprocess.run(
-            ["tar", "-cJSf", archive, "--numeric-owner", "--exclude=port",
-             "--exclude=LOG*", "-C", cluster.directory, "master1"], check=True)
+        fixture_test.pack(cluster, archive, "master1")
         cluster.start("master1")
 
 
