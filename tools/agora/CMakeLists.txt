@@ -19,15 +19,6 @@ agora_library(tools/agora_views
           agora::runtime_calendar agora::runtime_validation agora::runtime_yaml
           agora::runtime_time_zone agora::runtime_network agora::runtime_contract)
 
-# A site's files, and the plan to apply them: plain C++.
-agora_library(tools/agora_site
-  SOURCES site/master_objects.cpp site/site_edits.cpp site/site_planner.cpp
-          site/dependency_graph.cpp site/site_reader.cpp site/site_writer.cpp
-          site/running_totals.cpp site/key_check.cpp site/volume_objects.cpp
-  DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
-          agora::actors_planning
-          agora::storage_cluster agora::actors_frameworks_job_model)
-
 # From the answers of other schedulers to a site's files.
 agora_library(tools/agora_import
   SOURCES import/import_report.cpp import/marathon_import.cpp
@@ -36,15 +27,13 @@ agora_library(tools/agora_import
           import/input_budget.cpp import/job_import.cpp import/network_import.cpp
   DEPENDS agora::actors_frameworks_job_translation
           agora::actors_discovery_decisions agora::runtime_http_client
-          agora::tools_agora_site)
+          agora::actors_projects_site)
 
 # The table of `agora advise`.
 agora_library(tools/agora_advice
   SOURCES commands/advise/advice_view.cpp
   DEPENDS agora::actors_planning agora::tools_agora_views)
 
-add_subdirectory(compose/model)
-add_subdirectory(compose/translation)
 add_subdirectory(schema)
 
 agora_library(tools/agora_client ACTORS
@@ -128,12 +117,12 @@ agora_library(tools/agora_commands
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_replay agora::runtime_images
           agora::actors_frameworks_definition_obstacles
-          agora::tools_agora_compose_translation
+          agora::actors_projects_compose_translation
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
           agora::actors_web_routes
           agora::actors_planning
           agora::runtime_backup agora::runtime_isolation agora::tools_agora_advice
-          agora::tools_agora_client agora::tools_agora_site agora::runtime_pattern
+          agora::tools_agora_client agora::actors_projects_site agora::runtime_pattern
           agora::tools_agora_views)
 target_compile_definitions(agora_tools_agora_commands PUBLIC
   AGORA_VERSION="${PROJECT_VERSION}")
@@ -180,7 +169,7 @@ target_link_libraries(agora PRIVATE
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_import
-             agora_tools_agora_advice agora_tools_agora_site agora_tools_agora_views)
+             agora_tools_agora_advice agora_tools_agora_views)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 agora_use_pch(agora)

@@ -4,10 +4,10 @@
 
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
+#include "actors/projects/site/site_edits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
-#include "tools/agora/site/site_edits.hpp"
 
 #include <algorithm>
 #include <set>

@@ -301,6 +301,7 @@ Release:
     author: text
     createdAt: time
     endedAt: time
+    request: text
     restores: count
     unreturnedBinds: [text]
     volumes: {map: flag}

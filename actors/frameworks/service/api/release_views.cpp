@@ -171,6 +171,8 @@ json_value release_summary(const service_parts& view,
                   {"message", release.subject()},
                   {"author", release.author()},
                   {"createdAt", format_time(release.created_at())}};
+  if (release.has_request())
+    out.set("request", release.request());
   if (release.has_ended_at())
     out.set("endedAt", format_time(release.ended_at()));
   if (release.has_restores())

@@ -1,21 +1,11 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-agora_test(tools_agora_compose_model_test
-  SOURCES compose_model_test.cpp
-  DEPENDS agora::tools_agora_compose_model)
 agora_test(tools_agora_test
   SOURCES digest_agreement_test.cpp human_test.cpp list_pages_test.cpp
           log_views_test.cpp short_id_test.cpp
           table_test.cpp views_test.cpp
   DEPENDS agora::tools_agora_views)
-agora_test(tools_agora_volumes_test
-  SOURCES named_volumes_test.cpp
-  DEPENDS agora::tools_agora_site agora::actors_master_decisions
-          agora::actors_allocator)
-agora_test(tools_agora_translation_test
-  SOURCES compose_translation_test.cpp project_settings_test.cpp
-  DEPENDS agora::tools_agora_compose_translation)
 agora_test(tools_agora_build_files_test
   SOURCES build_files_test.cpp
           ${PROJECT_SOURCE_DIR}/tools/agora/commands/compose/ignore_rules.cpp
-  DEPENDS agora::tools_agora_compose_model)
+  DEPENDS agora::actors_projects_compose_model)

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/compose/model/dockerfile.hpp"
 #include "tools/agora/commands/compose/ignore_rules.hpp"
-#include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <gtest/gtest.h>
 

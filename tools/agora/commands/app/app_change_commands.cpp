@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/service/codec/definition_kind.hpp"
+#include "actors/projects/site/key_check.hpp"
+#include "actors/projects/site/site_reader.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/task_names.hpp"
@@ -14,8 +16,6 @@
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 #include "tools/agora/output/work/service_views.hpp"
-#include "tools/agora/site/key_check.hpp"
-#include "tools/agora/site/site_reader.hpp"
 
 #include <algorithm>
 #include <cstdio>

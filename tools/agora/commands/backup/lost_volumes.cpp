@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup/lost_volumes.hpp"
 
+#include "actors/projects/site/volume_objects.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/markers.hpp"
@@ -12,7 +13,6 @@
 #include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/commands/volume/volume_transfers.hpp"
 #include "tools/agora/output/framework_views.hpp"
-#include "tools/agora/site/volume_objects.hpp"
 
 #include <iostream>
 #include <thread>

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/build_context.hpp"
 
+#include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/human_amounts.hpp"
 #include "runtime/base/text_file.hpp"
@@ -14,7 +15,6 @@
 #include "runtime/security/sha256_stream.hpp"
 #include "tools/agora/commands/compose/ignore_rules.hpp"
 #include "tools/agora/commands/compose/image_builder.hpp"
-#include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <sys/stat.h>
 

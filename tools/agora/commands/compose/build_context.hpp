@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/compose/translation/compose_translation.hpp"
 #include "runtime/process/files/file_tree.hpp"
-#include "tools/agora/compose/translation/compose_translation.hpp"
 
 #include <set>
 

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/config_command.hpp"
 
+#include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
-#include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <cstdio>
 #include <memory>

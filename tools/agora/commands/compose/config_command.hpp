@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/compose/model/compose_model.hpp"
 #include "runtime/node/command_line.hpp"
-#include "tools/agora/compose/model/compose_model.hpp"
 #include "tools/agora/output/console.hpp"
 
 namespace agora {

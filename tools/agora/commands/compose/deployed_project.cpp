@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/deployed_project.hpp"
 
+#include "actors/projects/site/volume_objects.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -9,7 +10,6 @@
 #include "tools/agora/commands/site/site_applier.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
-#include "tools/agora/site/volume_objects.hpp"
 
 #include <algorithm>
 

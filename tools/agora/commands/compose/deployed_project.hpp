@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/compose/translation/compose_translation.hpp"
 #include "tools/agora/commands/site/site_cluster.hpp"
-#include "tools/agora/compose/translation/compose_translation.hpp"
 
 namespace agora::compose {
 

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/image_builder.hpp"
 
+#include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
-#include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <sys/wait.h>
 

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "tools/agora/compose/translation/compose_translation.hpp"
+#include "actors/projects/compose/translation/compose_translation.hpp"
 
 namespace agora::compose {
 

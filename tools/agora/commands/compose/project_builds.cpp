@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/project_builds.hpp"
 
+#include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/built_images.hpp"
 #include "runtime/security/client_credentials.hpp"
@@ -9,7 +10,6 @@
 #include "tools/agora/commands/compose/image_builder.hpp"
 #include "tools/agora/commands/compose/project_rules.hpp"
 #include "tools/agora/commands/compose/release_client.hpp"
-#include "tools/agora/compose/model/dockerfile.hpp"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/compose/translation/compose_translation.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/release_client.hpp"
 #include "tools/agora/commands/compose/settings_commands.hpp"
 #include "tools/agora/commands/compose/settings_release.hpp"
-#include "tools/agora/compose/translation/compose_translation.hpp"
 #include "tools/agora/output/table.hpp"
 
 namespace agora::compose {

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/site/volume_objects.hpp"
 #include "tools/agora/commands/compose/deployed_project.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
-#include "tools/agora/site/volume_objects.hpp"
 
 namespace agora::compose {
 

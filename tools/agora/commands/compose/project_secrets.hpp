@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/compose/translation/secret_planner.hpp"
 #include "tools/agora/commands/compose/project_release.hpp"
-#include "tools/agora/compose/translation/secret_planner.hpp"
 
 namespace agora::compose {
 

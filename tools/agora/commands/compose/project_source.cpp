@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/project_source.hpp"
 
+#include "actors/projects/compose/translation/secret_variables.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/project_uploads.hpp"
@@ -11,7 +12,6 @@
 #include "tools/agora/commands/compose/config_command.hpp"
 #include "tools/agora/commands/compose/project_release.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
-#include "tools/agora/compose/translation/secret_variables.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -2,13 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/settings_commands.hpp"
 
+#include "actors/projects/compose/translation/compose_translation.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/compose/settings_release.hpp"
 #include "tools/agora/commands/run_commands.hpp"
 #include "tools/agora/commands/secret_commands.hpp"
-#include "tools/agora/compose/translation/compose_translation.hpp"
 
 #include <algorithm>
 #include <cstdio>

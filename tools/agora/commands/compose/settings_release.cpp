@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/settings_release.hpp"
 
+#include "actors/projects/compose/translation/secret_variables.hpp"
+#include "actors/projects/compose/translation/settings_planner.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/words.hpp"
 #include "tools/agora/commands/compose/job_images.hpp"
@@ -10,8 +12,6 @@
 #include "tools/agora/commands/compose/project_source.hpp"
 #include "tools/agora/commands/compose/up_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
-#include "tools/agora/compose/translation/secret_variables.hpp"
-#include "tools/agora/compose/translation/settings_planner.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/shim_job.hpp"
 
+#include "actors/projects/compose/translation/drafts.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/process/files/file_commands.hpp"
 #include "tools/agora/commands/container/console_command.hpp"
-#include "tools/agora/compose/translation/drafts.hpp"
 
 #include <algorithm>
 #include <atomic>

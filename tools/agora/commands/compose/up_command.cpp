@@ -1,5 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/compose/translation/drafts.hpp"
+#include "actors/projects/compose/translation/secret_variables.hpp"
+#include "actors/projects/compose/translation/settings_planner.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
@@ -17,9 +20,6 @@
 #include "tools/agora/commands/compose/up_checks.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
-#include "tools/agora/compose/translation/drafts.hpp"
-#include "tools/agora/compose/translation/secret_variables.hpp"
-#include "tools/agora/compose/translation/settings_planner.hpp"
 
 #include <algorithm>
 #include <cstdio>

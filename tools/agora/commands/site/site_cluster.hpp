@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/site/site_planner.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
-#include "tools/agora/site/site_planner.hpp"
 
 namespace agora {
 

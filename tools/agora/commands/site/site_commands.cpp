@@ -3,6 +3,9 @@
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include "actors/frameworks/definition/short/short_keys.hpp"
+#include "actors/projects/site/site_reader.hpp"
+#include "actors/projects/site/site_writer.hpp"
+#include "actors/projects/site/volume_objects.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/owned_objects.hpp"
 #include "runtime/node/command_line.hpp"
@@ -12,9 +15,6 @@
 #include "tools/agora/commands/site/site_applier.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
-#include "tools/agora/site/site_reader.hpp"
-#include "tools/agora/site/site_writer.hpp"
-#include "tools/agora/site/volume_objects.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/site/volume_objects.hpp"
 #include "tools/agora/client/cluster_client.hpp"
-#include "tools/agora/site/volume_objects.hpp"
 
 namespace agora {
 

@@ -77,7 +77,7 @@ ReleaseRecord read_release(api_call& call, ReleaseRecord& before) {
     found.require(std::ranges::count(
                     split_words("project after commit message jobs presentJobs "
                                 "isUnchanged rollbackAfterSeconds source "
-                                "reusesSource ageSeconds yields"),
+                                "reusesSource ageSeconds yields request"),
                     key)
                     > 0,
                   "/release/" + key, "is unknown");
@@ -92,6 +92,11 @@ ReleaseRecord read_release(api_call& call, ReleaseRecord& before) {
   found.require(commit.empty() || is_token(commit, "-._+/", commit_bytes),
                 "/release/commit", "must be one word of up to 100 characters");
   release.set_commit(commit);
+  if (const auto& id = asked["request"].text(); !id.empty()) {
+    found.require(is_token(id, "-", commit_bytes), "/release/request",
+                  "must be one word of up to 100 characters");
+    release.set_request(id);
+  }
   const auto& message = asked["message"].text();
   release.set_subject(
     valid_utf8(message.substr(0, std::min(message.find('\n'), subject_bytes))));

@@ -4,8 +4,8 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/key_guards.hpp"
 #include "actors/frameworks/definition/published_keys.hpp"
+#include "actors/projects/site/key_check.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
-#include "tools/agora/site/key_check.hpp"
 
 #include "agora/job/definitions.pb.h"
 

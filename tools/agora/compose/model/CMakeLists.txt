@@ -1,9 +1,0 @@
-# SPDX-FileCopyrightText: The Agora authors
-# SPDX-License-Identifier: Apache-2.0
-agora_library(tools/agora_compose_model
-  SOURCES compose_model.cpp dockerfile.cpp
-          file_loader.cpp interpolation.cpp node.cpp
-          project_rules.cpp scalars.cpp short_syntax.cpp type_table.cpp
-          typed_walks.cpp
-  DEPENDS agora::runtime_node agora::runtime_yaml)
-target_compile_options(agora_tools_agora_compose_model PRIVATE ${AGORA_COLD_CODE})
