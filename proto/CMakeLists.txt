@@ -53,8 +53,8 @@ endfunction()
 file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 
 # The kernel needs none of these, so each is a library of its own.
-foreach(folder csi doctor durable history https job load network notify otlp
-               planning service v1/operator volume)
+foreach(folder compose csi doctor durable history https job load network notify
+               otlp planning service v1/operator volume)
   cmake_path(GET folder FILENAME name)
   file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
   list(REMOVE_ITEM files ${part})

@@ -3,4 +3,6 @@
 
 add_subdirectory(compose/model)
 add_subdirectory(compose/translation)
+add_subdirectory(planner)
+add_subdirectory(requests)
 add_subdirectory(site)

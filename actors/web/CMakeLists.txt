@@ -4,7 +4,7 @@ agora_library(actors/web_routes
   SOURCES api/answer_codec.cpp api/api_document.cpp api/api_routes.cpp
           api/route_binding.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_http_client
-          agora::runtime_json agora::planning_proto)
+          agora::runtime_json agora::planning_proto agora::compose_proto)
 target_compile_options(agora_actors_web_routes PRIVATE ${AGORA_COLD_CODE})
 
 agora_library(actors/web ACTORS
@@ -23,18 +23,21 @@ agora_library(actors/web ACTORS
           leader_routes.cpp
           planning_access.cpp
           planning_routes.cpp
+          projects/project_routes.cpp
+          projects/request_access.cpp
+          projects/upload_request.cpp
+          projects/upload_route.cpp
           restore_route.cpp
           scheduler_access.cpp
           secret_summaries.cpp
           sso_api.cpp
           summaries.cpp
           task_summaries.cpp
-          upload_request.cpp
-          upload_route.cpp
           usage_history.cpp
           web_api.cpp
   DEPENDS agora::actors_mesos_api agora::actors_notify agora::actors_planning
           agora::actors_scheduler_survey agora::runtime_images agora::runtime_oidc
           agora::runtime_history_report agora::service_proto
-          agora::volume_proto agora::actors_web_routes)
+          agora::volume_proto agora::actors_web_routes agora::actors_projects
+          agora::actors_projects_planner)
 target_compile_options(agora_actors_web PRIVATE ${AGORA_COLD_CODE})

@@ -3,7 +3,7 @@
 
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
-  SOURCES client/digest_agreement.cpp client/list_pages.cpp
+  SOURCES client/digest_agreement.cpp
           output/access_views.cpp output/container_views.cpp
           output/work/change_views.cpp output/divergence_view.cpp
           output/work/endpoint_views.cpp output/framework_views.cpp output/human.cpp
@@ -39,7 +39,7 @@ add_subdirectory(schema)
 agora_library(tools/agora_client ACTORS
   SOURCES client/cluster_client.cpp
   DEPENDS agora::actors_master_decisions agora::actors_sandbox_reader
-          agora::runtime_node
+          agora::runtime_node agora::actors_projects_site
           agora::tools_agora_views)
 
 agora_library(tools/agora_commands
@@ -62,24 +62,17 @@ agora_library(tools/agora_commands
           commands/log_commands.cpp commands/sharing/maintenance_commands.cpp
           commands/logs/logs_command.cpp commands/logs/log_merger.cpp
           commands/logs/request_reader.cpp
-          commands/logs/source_finder.cpp commands/compose/config_command.cpp
+          commands/logs/source_finder.cpp
           commands/master_commands.cpp commands/sharing/nesting_commands.cpp
           commands/sharing/reservation_commands.cpp commands/sharing/role_commands.cpp
           commands/run_commands.cpp commands/sharing/sharing_commands.cpp
           commands/state_commands.cpp commands/stored_log_commands.cpp
           commands/sharing/tenant_commands.cpp commands/tool_commands.cpp
-          commands/access/rotation_commands.cpp commands/site/site_applier.cpp
+          commands/access/rotation_commands.cpp
           commands/sharing/external_commands.cpp
-          commands/volume/volume_requests.cpp commands/compose/compose_commands.cpp
-          commands/compose/deployed_project.cpp commands/compose/down_command.cpp
-          commands/compose/project_remover.cpp commands/compose/remove_command.cpp
-          commands/compose/image_builder.cpp commands/compose/up_checks.cpp
-          commands/compose/up_command.cpp commands/compose/bind_sender.cpp
-          commands/compose/upload_planner.cpp commands/compose/shim_job.cpp
-          commands/compose/build_context.cpp commands/compose/ignore_rules.cpp
-          commands/compose/cluster_builder.cpp commands/compose/project_builds.cpp
-          commands/compose/project_rules.cpp commands/container/copy_command.cpp
-          commands/container/container_files.cpp commands/compose/job_images.cpp
+          commands/volume/volume_requests.cpp
+          commands/container/copy_command.cpp
+          commands/container/container_files.cpp
           commands/site/site_cluster.cpp commands/site/site_commands.cpp
           output/console.cpp commands/app/event_commands.cpp
           commands/job/job_backfill_commands.cpp
@@ -106,10 +99,18 @@ agora_library(tools/agora_commands
           commands/backup/restore_command.cpp
           commands/network_commands.cpp client/planning_access.cpp
           client/planning_client.cpp commands/container/console_command.cpp
-          commands/compose/release_client.cpp commands/compose/project_release.cpp
-          commands/compose/project_commands.cpp commands/compose/project_source.cpp
-          commands/compose/project_secrets.cpp commands/compose/settings_commands.cpp
-          commands/compose/settings_release.cpp
+          commands/compose/bind_sender.cpp commands/compose/build_context.cpp
+          commands/compose/cancel_command.cpp commands/compose/cluster_builder.cpp
+          commands/compose/compose_commands.cpp commands/compose/config_command.cpp
+          commands/compose/down_command.cpp commands/compose/ignore_rules.cpp
+          commands/compose/image_builder.cpp commands/compose/project_builds.cpp
+          commands/compose/project_commands.cpp commands/compose/project_sender.cpp
+          commands/compose/project_source.cpp commands/compose/published_ports.cpp
+          commands/compose/release_watch.cpp commands/compose/request_client.cpp
+          commands/compose/settings_commands.cpp
+          commands/compose/settings_release.cpp commands/compose/shim_job.cpp
+          commands/compose/up_command.cpp commands/compose/upload_planner.cpp
+          commands/compose/upload_sender.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
@@ -117,7 +118,7 @@ agora_library(tools/agora_commands
           agora::runtime_node agora::storage_inspection agora::storage_log
           agora::tools_agora_replay agora::runtime_images
           agora::actors_frameworks_definition_obstacles
-          agora::actors_projects_compose_translation
+          agora::actors_projects_planner
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
           agora::actors_web_routes
           agora::actors_planning

@@ -43,6 +43,7 @@ agora_program(agorad ACTORS
           agora::runtime_resources agora::storage_inspection
           agora::storage_store agora::actors_backups
           agora::runtime_machine_network agora::runtime_backup
+          agora::tools_agora_commands
           agora::tools_agorad_supervisor agora_allocator agora_version
           agora_web_ui)
 # The agent starts each task below a shim, which it looks for beside itself,

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/drill_worker.hpp"
 #include "runtime/contract/program_build.hpp"
+#include "runtime/contract/project_uploads.hpp"
 #include "runtime/node/command_state.hpp"
+#include "tools/agora/commands/compose/upload_sender.hpp"
 #include "tools/agorad/agent_node.hpp"
 #include "tools/agorad/discovery/discovery_node.hpp"
 #include "tools/agorad/agent/isolation_flags.hpp"
@@ -23,6 +25,8 @@ int main(int argc, char** argv) {
   if (argc == 2 && argv[1] == web::drill_worker_flag)
     return web::run_drill_worker();
   own_software() = dated_version("agorad");
+  if (argc == 3 && argv[1] == uploads::sender_flag)
+    return compose::send_upload(argv[2]);
   command_line line{"agorad", "Runs a node of an Agora cluster."};
 
   setup::setup_settings machine;

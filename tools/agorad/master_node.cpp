@@ -12,7 +12,7 @@
 #include "actors/replication/replica_options.hpp"
 #include "actors/notifier/remote_calls.hpp"
 #include "actors/web/api/answer_codec.hpp"
-#include "actors/web/upload_route.hpp"
+#include "actors/web/projects/project_routes.hpp"
 #include "actors/web/web_api.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/tcp_gate.hpp"
@@ -329,10 +329,11 @@ result<running_node> start(const master_node_settings& settings,
   http->extend = [leader = http->leader, guard, images = settings.images, work_dir,
  authority = *security ? (*security)->authority : nullptr](mesos::router& routes, mesos::master_handles& own) {
     web::add_web_api(routes, own, leader, AGORA_VERSION, web_ui_files());
-    web::add_upload_route(routes, own, std::filesystem::absolute(work_dir / "uploads"));
+    auto projects = web::add_project_routes(
+      routes, own, std::filesystem::absolute(work_dir / "uploads"));
     auto keeper = keep_images(images, work_dir, authority, routes, own);
-    return std::make_shared<std::pair<owned_actor, owned_actor>>(
-      std::move(keeper),
+    return std::make_shared<std::tuple<std::shared_ptr<void>, owned_actor, owned_actor>>(
+      std::move(projects), std::move(keeper),
       notify::spawn_notifier(*own.system,
                              {own.master, guard != nullptr,
                               notify::remote_calls_of(own, guard != nullptr)}));

@@ -7,6 +7,7 @@
 #include "runtime/contract/codes.hpp"
 
 #include <functional>
+#include <optional>
 #include <set>
 
 namespace agora {
@@ -42,6 +43,13 @@ struct site_batch {
 /// By path: why the objects within a tenant were left out.
 using skipped_tenants = std::map<std::string, status>;
 
+/// The deployment of an object that the next changes need.
+struct awaited_deployment {
+  std::string tenant;
+  std::string object;
+  std::string id;
+};
+
 /// All that an apply does. It may be carried out only without `errors`.
 struct site_plan {
   std::vector<master_edit> of_masters;
@@ -64,6 +72,11 @@ struct site_plan {
   /// By tenant: its jobs with `once`, changed or not.
   std::map<std::string, std::set<std::string>> once_jobs;
 
+  /// The tenants whose `once` jobs have been started.
+  std::set<std::string> started_jobs;
+  /// Set if carrying out the plan has stopped for it. Once it has succeeded,
+  /// the same call goes on from there.
+  std::optional<awaited_deployment> awaited;
   /// Each is an object_change with its `tenant`.
   json_array changes;
   /// The services that it deletes, with their volumes.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/web/api/api_routes.hpp"
 
+#include "agora/compose/requests.pb.h"
 #include "agora/doctor/drill.pb.h"
 #include "agora/doctor/reports.pb.h"
 #include "agora/planning/requests.pb.h"
@@ -52,13 +53,31 @@ constexpr auto composite_routes = std::to_array<api_route>({
    .summary = "Runs `agora up` on a tar file or a Compose file, and waits for "
      "its end",
    .takes = "project tenant file profile domain commit message images_from "
-     "build pull remove_orphans dry_run rollback wait_timeout override",
+     "build pull remove_orphans dry_run rollback wait_timeout override "
+     "request",
    .request = of<planning::ProjectUpload>, .raw_body = "body",
    .needs = permission::operate},
   {.line = "DELETE projects/{project}", .name = "removeProject",
    .summary = "Runs `agora project remove`, and waits for its end",
-   .takes = "project tenant dry_run wait_timeout",
+   .takes = "project tenant dry_run wait_timeout request",
    .request = of<planning::ProjectUpload>, .needs = permission::operate},
+  {.line = "GET projects/{project}/requests", .name = "listProjectRequests",
+   .summary = "Lists a project's open requests, and those of ten minutes",
+   .takes = "project tenant services", .answer = of<compose::RequestList>,
+   .request = of<compose::RequestQuery>, .needs = permission::operate},
+  {.line = "DELETE projects/{project}/requests", .name = "cancelProjectRequests",
+   .summary = "Cancels a project's open requests, and lists them",
+   .takes = "project tenant services", .answer = of<compose::RequestList>,
+   .request = of<compose::RequestQuery>, .needs = permission::operate},
+  {.line = "GET projects/{project}/requests/{id}", .name = "getProjectRequest",
+   .summary = "Shows a request's events, and waits up to 5 s for a new one",
+   .takes = "project id tenant services after",
+   .answer = of<compose::RequestView>, .request = of<compose::RequestQuery>,
+   .needs = permission::operate},
+  {.line = "DELETE projects/{project}/requests/{id}",
+   .name = "cancelProjectRequest", .summary = "Cancels one request",
+   .takes = "project id tenant services", .answer = of<compose::RequestList>,
+   .request = of<compose::RequestQuery>, .needs = permission::operate},
   {.line = "GET rebalance", .name = "getRebalance",
    .summary = "Shows how far a rebalance is", .takes = "id tenant services",
    .answer = of<planning::Rebalance>, .request = of<planning::RebalanceRequest>,

@@ -6,7 +6,7 @@
 #include "actors/master/operator/operator_table.hpp"
 #include "actors/sandbox_reader/sandbox_reader_actor.hpp"
 #include "runtime/node/node_config.hpp"
-#include "tools/agora/client/list_pages.hpp"
+#include "actors/projects/site/list_pages.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/scoped_actor.hpp>

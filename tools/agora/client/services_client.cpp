@@ -2,10 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/client/services_client.hpp"
 
-#include "actors/frameworks/service/framework_key.hpp"
+#include "actors/projects/site/scheduler_choice.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/markers.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
@@ -13,8 +12,6 @@
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/output/framework_views.hpp"
-
-#include <spdlog/fmt/fmt.h>
 
 #include <cstdio>
 #include <thread>
@@ -27,44 +24,6 @@ namespace {
 constexpr std::chrono::seconds locate_timeout{2};
 /// A scheduler writes to an idle stream every 10 s.
 constexpr std::chrono::seconds stream_silence{15};
-
-result<session::FrameworkSummary>
-subscribed_tenant(const session::FrameworkList& all, const std::string& path) {
-  auto tenant = find_managed(all, path, "tenant");
-  if (!tenant)
-    return tenant.error();
-  // Another scheduler may have its last address by now.
-  if (tenant->state() != "connected")
-    return fail(errc::unreachable,
-                "the scheduler of tenant " + path
-                  + " is not subscribed; `agora explain framework " + path
-                  + "` says why");
-  if (!is_service_framework(*tenant))
-    return fail(errc::not_found, path + " is a framework, but no tenant");
-  return tenant;
-}
-
-status refusal_of(const http_response& response) {
-  auto parsed = parse_json(response.body);
-  auto body = parsed ? *parsed : json_value{};
-  auto text = body["message"].text();
-  if (text.empty())
-    text = "HTTP status " + std::to_string(response.status);
-  if (!body["deployments"].is_null())
-    text = "deployment " + body["deployments"].items().at(0)["id"].text()
-           + " is still running; wait for it, or use --force";
-  if (body["details"].is<std::string>())
-    text += ": " + body["details"].text();
-  const auto* separator = ": ";
-  for (const auto& detail : body["details"].items())
-    for (const auto& error : detail["errors"].items())
-      text += std::exchange(separator, "; ") + detail["path"].text() + ": "
-              + error.text();
-  if (response.status == 404)
-    return fail(errc::not_found, text);
-  auto did_nothing = !field_value(response.headers, "Retry-After").empty();
-  return fail(did_nothing ? errc::unreachable : errc::conflict, text);
-}
 
 /// A stream has a connection of its own, since its reader may ask meanwhile.
 result<http_response> send_to_scheduler(const http_request& request,
@@ -166,42 +125,12 @@ result<std::string> services_client::locate() {
   auto listed = living_frameworks(cluster);
   if (!listed)
     return listed.error();
-  if (!settings_.tenant.empty()) {
-    auto tenant = subscribed_tenant(*listed, settings_.tenant);
-    return tenant ? url_of(cluster, *tenant) : tenant.error();
-  }
-  std::map<std::string, session::FrameworkSummary> known;
-  for (const auto& framework : listed->frameworks())
-    // Keys are unique; names are not.
-    if (framework.key()
-        == std::string{service_key_prefix} + framework.info().name())
-      known[framework.info().name()] = framework;
-  auto name
-    = which_.empty() ? std::string{service::default_framework_name} : which_;
-  if (known.contains(name) || (which_.empty() && known.size() == 1))
-    return url_of(cluster,
-                  known.contains(name) ? known[name] : known.begin()->second);
-  // A tenant's token shows no root, but its own scheduler.
-  if (auto who = known.empty() && uses_tls() ? own_principal(cluster)
-                                             : session::Principal{};
-      who && !who->role().empty()) {
-    for (const auto& framework : listed->frameworks())
-      if (is_service_framework(framework)
-          && framework.lineage().declaration().role() == who->role())
-        return url_of(cluster, framework);
-    return fail(errc::unreachable,
-                "this token is limited to the role " + who->role()
-                  + ", which has no scheduler. A role belongs to a tenant, not "
-                    "to a group of apps; use a token without --role, or see "
-                    "`agora tenant create`");
-  }
-  if (known.empty())
-    return fail(errc::unreachable, "the cluster has no service framework; "
-                                   "`agorad services` starts one");
-  std::string names;
-  for (const auto& entry : known)
-    names += " " + entry.first;
-  return fail(errc::invalid_config, "--services: choose one of" + names);
+  auto own_role = [&] {
+    auto who = uses_tls() ? own_principal(cluster) : session::Principal{};
+    return who ? who->role() : "";
+  };
+  auto chosen = find_scheduler(*listed, settings_.tenant, which_, own_role);
+  return chosen ? url_of(cluster, *chosen) : chosen.error();
 }
 
 result<http_response>
@@ -242,9 +171,9 @@ services_client::try_once(http_request request,
   }
   print_warnings(response->headers);
   if (response->status == 503 && repeats_changes_)
-    return fail(errc::unreachable, text_of(refusal_of(*response)));
+    return fail(errc::unreachable, text_of(refusal_in(*response)));
   if (response->status / 100 != 2)
-    return refusal_of(*response);
+    return refusal_in(*response);
   return response;
 }
 
@@ -281,14 +210,7 @@ result<services_client::answer> services_client::ask(const std::string& method,
                             {}});
   if (!response)
     return response.error();
-  auto parsed = response->body.empty()
-                  ? json_value{}
-                  : parse_json(response->body, {1024, SIZE_MAX});
-  if (!parsed)
-    return parsed.error();
-  return answer{
-    std::move(*parsed),
-    std::string{field_value(response->headers, "Marathon-Deployment-Id")}};
+  return answer_in(*response, SIZE_MAX);
 }
 
 result<json_value> services_client::get(const std::string& path) {
@@ -300,23 +222,8 @@ result<json_value> services_client::get(const std::string& path) {
 
 result<json_value> services_client::get_pages(const std::string& path,
                                               const char* key, size_t limit) {
-  constexpr size_t page_limit = 1000;
-  json_array all;
-  for (std::string after;;) {
-    auto page = get(fmt::format(
-      "{}limit={}{}", path, std::min(page_limit, limit - all.size()), after));
-    if (!page || !(*page)[key].is<json_array>())
-      return page ? fail(errc::malformed_message, "the answer has no list")
-                  : page.error();
-    const auto& items = (*page)[key].items();
-    all.insert(all.end(), items.begin(), items.end());
-    const auto& next = (*page)["next"].text();
-    if (next.empty() || items.empty() || all.size() >= limit) {
-      page->set(key, std::move(all));
-      return page;
-    }
-    after = "&after=" + percent_encode(next);
-  }
+  return read_pages(std::bind_front(&services_client::get, this), path, key,
+                    limit);
 }
 
 void services_client::repeat_under_key() {
@@ -326,18 +233,25 @@ void services_client::repeat_under_key() {
 }
 
 void services_client::print_warnings(const http_fields& headers) {
-  auto words = split_words(field_value(headers, codes::warnings_header), " ");
-  size_t next = 0;
-  for (const auto& [name, text] : headers) {
-    if (name != "Agora-Warning")
+  for (auto& warning : warnings_in(headers)) {
+    if (std::ranges::count(printed_warnings_, warning.text, &api_warning::text)
+        > 0)
       continue;
-    auto code = next < words.size() ? words[next++] : "";
-    if (std::ranges::count(printed_warnings_, text, &api_warning::text) > 0)
-      continue;
-    printed_warnings_.push_back(
-      {text, code == "-" ? "" : code, text.substr(0, text.find(": "))});
-    std::fprintf(stderr, "agora: warning: %s\n", printable(text).c_str());
+    std::fprintf(stderr, "agora: warning: %s\n",
+                 printable(warning.text).c_str());
+    printed_warnings_.push_back(std::move(warning));
   }
+}
+
+scheduler_api api_of(std::shared_ptr<services_client> client) {
+  client->repeat_changes();
+  return {[client = std::move(client)](const scheduler_request& request) {
+    if (!request.needs_key)
+      return client->ask(request.method, request.path, request.body);
+    auto keyed = *client;
+    keyed.repeat_under_key();
+    return keyed.ask(request.method, request.path, request.body);
+  }};
 }
 
 } // namespace agora

@@ -2,12 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/site/scheduler_api.hpp"
 #include "runtime/contract/codes.hpp"
 #include "runtime/http/http_client.hpp"
 #include "runtime/json/json_value.hpp"
 #include "tools/agora/client/cluster_client.hpp"
 #include "tools/agora/output/console.hpp"
 
+#include <memory>
 #include <set>
 
 namespace agora {
@@ -25,11 +27,7 @@ public:
   /// Asks this framework, of whatever kind, at the address that it has now.
   services_client(tool_settings settings, session::FrameworkSummary framework);
 
-  struct answer {
-    json_value body;
-    /// Of a change.
-    std::string deployment;
-  };
+  using answer = scheduler_answer;
 
   /// Prints the API's warnings on standard error. Fails: errc::not_found,
   /// errc::unreachable, or errc::conflict with what the API refused.
@@ -104,5 +102,12 @@ private:
   std::optional<std::string> ticket_;
   std::string ticket_role_;
 };
+
+/// Repeats the changes of `client` from now on.
+scheduler_api api_of(std::shared_ptr<services_client> client);
+
+inline scheduler_api api_of(services_client client) {
+  return api_of(std::make_shared<services_client>(std::move(client)));
+}
 
 } // namespace agora

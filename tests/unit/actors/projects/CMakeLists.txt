@@ -6,7 +6,7 @@ agora_test(actors_projects_compose_model_test
 agora_test(actors_projects_translation_test
   SOURCES compose_translation_test.cpp project_settings_test.cpp
   DEPENDS agora::actors_projects_compose_translation)
-agora_test(actors_projects_volumes_test
-  SOURCES named_volumes_test.cpp
+agora_test(actors_projects_site_test
+  SOURCES list_pages_test.cpp named_volumes_test.cpp
   DEPENDS agora::actors_projects_site agora::actors_master_decisions
           agora::actors_allocator)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/backup/lost_volumes.hpp"
 
+#include "actors/projects/site/site_access.hpp"
 #include "actors/projects/site/volume_objects.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
@@ -10,6 +11,7 @@
 #include "runtime/resources/tag_codec.hpp"
 #include "runtime/validation/framework_roles.hpp"
 #include "tools/agora/client/lookup.hpp"
+#include "tools/agora/client/planning_access.hpp"
 #include "tools/agora/commands/volume/volume_requests.hpp"
 #include "tools/agora/commands/volume/volume_transfers.hpp"
 #include "tools/agora/output/framework_views.hpp"
@@ -207,9 +209,10 @@ result<bool> recreate_lost_volumes(job_invocation& call,
   if (!plan.errors.empty())
     return fail(errc::conflict, plan.errors[0]);
   for (const auto& edit : plan.edits)
-    if (auto bad = call.app.dry_run
-                     ? status{}
-                     : change_named_volume(masters, edit.requests.at(0)))
+    if (auto bad
+        = call.app.dry_run
+            ? status{}
+            : site_access{calls_of(masters)}.change_volume(edit.requests.at(0)))
       return bad;
   return !plan.edits.empty();
 }

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/bind_sender.hpp"
 
+#include "actors/projects/compose/translation/translation_codec.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "runtime/contract/sent_files.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/compose/upload_planner.hpp"
@@ -23,16 +23,6 @@ namespace {
 
 /// Bounds the memory of a listing.
 constexpr size_t listed_files_limit = 10'000'000;
-
-std::string shown_source(const bind_upload& bind) {
-  std::error_code ignored;
-  auto path = std::filesystem::path{bind.source}
-                .lexically_proximate(std::filesystem::current_path(ignored))
-                .string();
-  return path.starts_with("..") ? bind.source
-         : path == "."          ? path
-                                : "./" + path;
-}
 
 std::string number_of(size_t count, const char* noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
@@ -242,7 +232,7 @@ struct bind_sender {
 };
 
 /// Only root can give files their owners, but a task policy may forbid root.
-result<container_files> mount_volumes(deployed_project& project,
+result<container_files> mount_volumes(project_sender& project,
                                       const site_object& service,
                                       const std::vector<std::string>& volumes,
                                       std::optional<shim_job>& job) {
@@ -268,50 +258,9 @@ result<container_files> mount_volumes(deployed_project& project,
   return container_files::of(cluster.tool, cluster.masters, *task);
 }
 
-std::map<std::string, std::string> contents_of_files(const site_object& one) {
-  std::map<std::string, std::string> all;
-  for (const auto& file : one.fields["files"].items())
-    all[file["path"].text()] = file["content"].text() + file["base64"].text()
-                               + (file["executable"].is_true() ? "x" : "-");
-  return all;
-}
-
-/// Whether each definition already has these files as their copy.
-bool is_deployed(const deployed_project& project, const site_object& service,
-                 const bind_upload& bind) {
-  const auto* old = project.find(service.kind, service.id);
-  return bind.is_configuration && old != nullptr
-         && contents_of_files(*old) == contents_of_files(service);
-}
-
-/// Whether `app` has mounted `former`, and now mounts a new bind without files.
-bool replaces_bind(const deployed_project& project, const translation& site,
-                   const site_object& app, const std::string& former) {
-  const auto* old = project.find("app", app.id);
-  return app.kind == "app" && old != nullptr
-         && mounted_volumes(*old).contains(former)
-         && std::ranges::any_of(mounted_volumes(app), [&](const auto& id) {
-              return site.binds.contains(id) && !site.uploads.contains(id)
-                     && !project.options.volumes.contains(id);
-            });
-}
-
 status about_bind(const bind_upload& bind, const status& why) {
   return fail(errc::io_failed,
               "cannot send " + shown_source(bind) + ": " + text_of(why));
-}
-
-/// Dropping a rollback's label would restart a service whose files are the
-/// same.
-void keep_withdrawals(const site_object& old, site_object& service) {
-  const auto& before = old.fields["labels"];
-  auto labels = service.fields["labels"];
-  for (const auto& volume : mounted_volumes(service))
-    if (auto key = sent_files::withdrawn_label + volume,
-        sent = sent_files::sent_label + volume;
-        !before[key].is_null() && before[sent].text() == labels[sent].text())
-      labels.set(key, before[key]);
-  service.fields.set("labels", std::move(labels));
 }
 
 } // namespace
@@ -332,41 +281,6 @@ status size_new_binds(translation& site, const translation_options& options) {
   return {};
 }
 
-void add_bind_changes(const deployed_project& project, const translation& site,
-                      std::vector<std::string>& errors) {
-  const auto& present = project.options.volumes;
-  auto is_within = [](const std::string& inner, const std::string& outer) {
-    return (inner + "-").starts_with(outer + "-");
-  };
-  for (const auto& former : present) {
-    if (!is_within(former, site.group + "/bind") || site.binds.contains(former)
-        || former.find('.') != std::string::npos)
-      continue;
-    for (const auto& one : site.objects)
-      if (project.options.docker_rules
-          && replaces_bind(project, site, one, former))
-        errors.push_back(
-          one.id + " would have an empty bind in place of the data in " + former
-          + "; fetch that with `agora cp`, and then use --force");
-    for (const auto& [id, bind] : site.uploads) {
-      auto was_mounted
-        = std::ranges::any_of(bind.users, [&](const std::string& user) {
-            const auto* old = project.find("app", user);
-            return old != nullptr && mounted_volumes(*old).contains(former);
-          });
-      if (present.contains(id) ? was_mounted && is_within(former, id)
-                               : !bind.is_file
-                                   && (was_mounted || is_within(id, former)
-                                       || is_within(former, id)))
-        errors.push_back(
-          shown_source(bind)
-          + " would have your local files in place of "
-            "the data of the former bind in "
-          + former + "; fetch that with `agora cp`, and then use --force");
-    }
-  }
-}
-
 status check_sync_flags(const translation& site, const project_flags& flags) {
   for (const auto& path : flags.sync_only)
     if (std::ranges::none_of(site.uploads, [&](const auto& entry) {
@@ -379,71 +293,51 @@ status check_sync_flags(const translation& site, const project_flags& flags) {
   return {};
 }
 
-void keep_unsent_copies(const sent_binds& sent, const site_object& old,
-                        site_object& service) {
-  keep_withdrawals(old, service);
-  auto other_files = [&](const site_object& one) {
-    auto contents = contents_of_files(one);
-    for (const auto& mount : service.fields["container"]["volumes"].items())
-      if (const auto& copy = mount["copy"].text();
-          !copy.empty() && sent.held_back.contains(mount["shared"].text())
-          && std::ranges::any_of(old.fields["container"]["volumes"].items(),
-                                 [&](const json_value& before) {
-                                   return before["copy"].text() == copy;
-                                 }))
-        std::erase_if(contents, [&](const auto& file) {
-          return (file.first + "/").starts_with(copy + "/");
-        });
-    return contents;
-  };
-  if (contents_of_files(old) != contents_of_files(service)
-      && other_files(old) == other_files(service))
-    service.fields.set("files", old.fields["files"]);
-}
-
-result<sent_binds> send_binds(deployed_project& project,
-                              const translation& site,
-                              const project_flags& flags) {
-  // The volumes of one service are on one agent, so one task serves them.
-  std::map<std::string, std::vector<std::string>> by_service;
-  for (const auto& [volume, bind] : site.uploads)
+status send_binds(project_sender& project, const translation& site,
+                  const project_flags& flags,
+                  const Question::SendBinds::Service& asked, Answer& sent) {
+  std::vector<std::string> volumes;
+  for (const auto& wanted : asked.binds()) {
+    auto bind = site.uploads.find(wanted.volume());
     if (std::error_code unread;
-        !bind.users.empty()
-        && (bind.is_file || !std::filesystem::is_empty(bind.source, unread)))
-      by_service[*bind.users.begin()].push_back(volume);
-  sent_binds sent;
-  for (const auto& service : site.objects) {
-    if ((service.kind != "app" && service.kind != "job")
-        || !by_service.contains(service.id))
-      continue;
-    std::optional<shim_job> job;
-    auto remote = mount_volumes(project, service, by_service[service.id], job);
-    for (const auto& volume : by_service[service.id]) {
-      const auto& bind = site.uploads.at(volume);
-      if (!remote) {
-        // A service must never start on a volume that awaits its first files.
-        const auto* old = project.find(service.kind, service.id);
-        auto failed = about_bind(bind, remote.error());
-        if (old == nullptr || !mounted_volumes(*old).contains(volume))
-          return failed;
-        if (!project.is_forced && !is_deployed(project, service, bind))
-          return fail(errc::io_failed,
-                      text_of(failed) + "; --force goes on without its edits");
-        print_site_messages("warning: ", {text_of(failed)});
-        continue;
-      }
-      bind_sender sender{*remote, volume, bind, flags.sync};
-      for (const auto& path : flags.sync_only)
-        sender.is_named |= names_bind(path, bind);
-      if (auto failed = sender.send())
-        return about_bind(bind, failed);
-      if (sender.last.changed_ns != 0)
-        sent.times[volume] = std::to_string(sender.last.changed_ns);
-      if (sender.is_written && !sender.has_sent)
-        sent.held_back.insert(volume);
-    }
+        bind != site.uploads.end()
+        && (bind->second.is_file
+            || !std::filesystem::is_empty(bind->second.source, unread)))
+      volumes.push_back(wanted.volume());
   }
-  return sent;
+  auto service = decode_object(asked.object(), project.jobs.tenant());
+  if (!service || volumes.empty())
+    return service ? status{} : service.error();
+  std::optional<shim_job> job;
+  auto remote = mount_volumes(project, *service, volumes, job);
+  for (const auto& wanted : asked.binds()) {
+    const auto& volume = wanted.volume();
+    if (std::ranges::count(volumes, volume) == 0)
+      continue;
+    const auto& bind = site.uploads.at(volume);
+    if (!remote) {
+      // A service must never start on a volume that awaits its first files.
+      auto failed = about_bind(bind, remote.error());
+      if (!wanted.is_mounted())
+        return failed;
+      if (!project.settings.force && !wanted.is_deployed())
+        return fail(errc::io_failed,
+                    text_of(failed) + "; --force goes on without its edits");
+      print_site_messages("warning: ", {text_of(failed)});
+      continue;
+    }
+    bind_sender sender{*remote, volume, bind, flags.sync};
+    for (const auto& path : flags.sync_only)
+      sender.is_named |= names_bind(path, bind);
+    if (auto failed = sender.send())
+      return about_bind(bind, failed);
+    if (sender.last.changed_ns != 0)
+      (*sent.mutable_sent_times())[volume]
+        = std::to_string(sender.last.changed_ns);
+    if (sender.is_written && !sender.has_sent)
+      sent.add_held_back(volume);
+  }
+  return {};
 }
 
 } // namespace agora::compose

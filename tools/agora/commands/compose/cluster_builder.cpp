@@ -122,7 +122,7 @@ std::set<std::string> suitable_builders(const session::AgentList& agents,
   return !allowed.empty() ? allowed : !similar.empty() ? similar : all;
 }
 
-cluster_builder::cluster_builder(deployed_project& project, uint32_t memory_mib,
+cluster_builder::cluster_builder(project_sender& project, uint32_t memory_mib,
                                  const site_object& login_of,
                                  std::span<const build_context> contexts)
   : project_(project), memory_mib_(memory_mib), service_(login_of) {

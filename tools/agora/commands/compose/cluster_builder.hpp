@@ -24,7 +24,7 @@ public:
   /// @param memory_mib 0 for the default.
   /// @param login_of A service, whose registry login the builder gets.
   /// @param contexts All that may be built.
-  cluster_builder(deployed_project& project, uint32_t memory_mib,
+  cluster_builder(project_sender& project, uint32_t memory_mib,
                   const site_object& login_of,
                   std::span<const build_context> contexts);
 
@@ -50,7 +50,7 @@ private:
   result<std::string> build(int stream, const build_context& context,
                             json_value request);
 
-  deployed_project& project_;
+  project_sender& project_;
   uint32_t memory_mib_;
   site_object service_;
   /// By network.

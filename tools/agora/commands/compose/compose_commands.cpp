@@ -58,8 +58,6 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
       "deploy what cannot start yet, and take over any deployment in the way");
     up.flag("--build", flags->build,
             "also build the services that have an `image`");
-    up.option("--upload", flags->upload,
-              "for masters: the directory of a project that was sent by HTTP");
     up.flag("-d,--detach", flags->detach, "always the case");
     auto& down = parent->subcommand(
       "down", "Removes a Compose project, and keeps its volumes.");

@@ -34,6 +34,8 @@ struct project_flags {
   release_flags release;
   /// The directory into which a master has received the project.
   std::string upload;
+  /// The id of its request; empty for a random one.
+  std::string request;
 };
 
 /// Declares `up`, `down` and `compose`.
@@ -42,6 +44,10 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app);
 /// Declares `project`.
 void add_project_commands(command& line, const tool_settings& tool,
                           app_settings& app);
+
+/// Declares `cancel` below `project`.
+void add_cancel_command(command& project, const tool_settings& tool,
+                        app_settings& app);
 
 /// Declares `remove` below `project`.
 void add_remove_command(command& project, const tool_settings& tool,
@@ -52,5 +58,9 @@ status bring_up(const tool_settings& tool, const app_settings& app,
 
 status take_down(const tool_settings& tool, const app_settings& app,
                  const project_flags& flags);
+
+/// @param request_id Empty for a random one.
+status remove_project(const tool_settings& tool, const app_settings& app,
+                      std::string name, std::string request_id);
 
 } // namespace agora::compose

@@ -1,10 +1,11 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/projects/compose/translation/compose_translation.hpp"
+#include "actors/projects/planner/release_client.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/command_line.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
-#include "tools/agora/commands/compose/release_client.hpp"
+#include "tools/agora/commands/compose/release_watch.hpp"
 #include "tools/agora/commands/compose/settings_commands.hpp"
 #include "tools/agora/commands/compose/settings_release.hpp"
 #include "tools/agora/output/table.hpp"
@@ -96,13 +97,13 @@ tool_exit roll_back_project(const tool_settings& tool, const app_settings& app,
                             release_client releases, uint32_t to) {
   auto release = releases.roll_back(to, app.dry_run);
   if (release && app.wait && !app.dry_run)
-    release
-      = releases.await(static_cast<uint32_t>((*release)["number"].number()),
-                       std::chrono::steady_clock::now() + app.wait_timeout);
+    release = await_release(
+      releases, static_cast<uint32_t>((*release)["number"].number()),
+      std::chrono::steady_clock::now() + app.wait_timeout);
   if (!release)
     return report(release.error());
   if (app.wait && (*release)["state"].text() != "SUCCEEDED")
-    return report(releases.explain_failure(*release, {}, app.wait_timeout));
+    return report(explain_failure(releases, *release, {}, app.wait_timeout));
   std::fputs(unreturned_view(*release).c_str(), stderr);
   if (!app.dry_run)
     warn_of_unreleased_variables(releases);
@@ -125,7 +126,7 @@ void add_project_commands(command& line, const tool_settings& tool,
   auto with = std::make_shared<project_arguments>();
   auto client = [&tool, &app, with] {
     const auto& name = with->name;
-    return release_client{{tool, app.services},
+    return release_client{api_of(services_client{tool, app.services}),
                           group_of(name.substr(name.starts_with('/') ? 1 : 0))};
   };
   auto& project
@@ -157,6 +158,7 @@ void add_project_commands(command& line, const tool_settings& tool,
     return static_cast<int>(
       roll_back_project(tool, app, client(), with->number));
   });
+  add_cancel_command(project, tool, app);
   add_remove_command(project, tool, app);
   add_settings_commands(project, tool, app);
 }

@@ -9,13 +9,14 @@
 #include "runtime/isolation/file_confinement.hpp"
 #include "runtime/isolation/host_program.hpp"
 #include "runtime/security/client_credentials.hpp"
+#include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
-#include "tools/agora/commands/compose/project_release.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <unistd.h>
 
 namespace agora::compose {
 
@@ -88,6 +89,17 @@ std::string listed_names(const std::set<std::string>& names) {
 
 } // namespace
 
+std::string ask_git(const std::string& directory,
+                    std::initializer_list<const char*> words) {
+  host_program git{{find_host_program("git"), "-C", directory}};
+  git.arguments.insert(git.arguments.end(), words.begin(), words.end());
+  for (auto* const* variable = environ; *variable != nullptr; ++variable)
+    git.environment.emplace_back(*variable);
+  git.deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  auto said = git.arguments[0].empty() ? std::string{} : run_host_program(git);
+  return said ? std::string{trim_blanks(*said)} : "";
+}
+
 result<variables> stored_variables(release_client project) {
   auto answer = project.variables();
   if (!answer)
@@ -108,7 +120,8 @@ result<model> read_source(const tool_settings& tool, const app_settings& app,
   status unanswered;
   auto options = flags.project;
   options.stored = [&](const std::string& name) {
-    auto all = stored_variables({{tool, app.services}, group_of(name)});
+    auto all = stored_variables(
+      {api_of(services_client{tool, app.services}), group_of(name)});
     unanswered = all ? status{} : all.error();
     return all ? std::move(*all) : variables{};
   };

@@ -2,10 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/planner/release_client.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
-#include "tools/agora/commands/compose/release_client.hpp"
 
 namespace agora::compose {
+
+/// Empty without git, or outside of a repository.
+std::string ask_git(const std::string& directory,
+                    std::initializer_list<const char*> words);
 
 /// Each secret among them has its placeholder.
 result<variables> stored_variables(release_client project);

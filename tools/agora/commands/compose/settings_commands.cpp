@@ -6,6 +6,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/node/command_line.hpp"
+#include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/compose/settings_release.hpp"
 #include "tools/agora/commands/run_commands.hpp"
 #include "tools/agora/commands/secret_commands.hpp"
@@ -35,7 +36,7 @@ struct settings_call {
   const app_settings& app;
   const settings_arguments& with;
   std::string group = group_of(with.project);
-  release_client project{{tool, app.services}, group};
+  release_client project{api_of(services_client{tool, app.services}), group};
 
   tool_exit show() {
     auto answer = project.variables();

@@ -2,168 +2,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/settings_release.hpp"
 
-#include "actors/projects/compose/translation/secret_variables.hpp"
 #include "actors/projects/compose/translation/settings_planner.hpp"
-#include "runtime/base/digits.hpp"
+#include "actors/projects/compose/translation/translation_codec.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
-#include "tools/agora/commands/compose/job_images.hpp"
-#include "tools/agora/commands/compose/project_rules.hpp"
-#include "tools/agora/commands/compose/project_secrets.hpp"
 #include "tools/agora/commands/compose/project_source.hpp"
-#include "tools/agora/commands/compose/up_checks.hpp"
+#include "tools/agora/commands/compose/release_watch.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
-
-#include <algorithm>
-#include <cstdio>
 
 namespace agora::compose {
 
 namespace {
 
-/// One release of changed settings.
-struct settings_starter {
-  deployed_project& project;
-  project_release& release;
-  /// The latest release's, by id.
-  const json_value& jobs;
-  translation before = {};
-  translation after = {};
-  /// The apps that change, and all jobs.
-  site_objects wanted = {};
-
-  translation translated(const model& source) const {
-    auto site = translate(source, project.options);
-    use_secret_variables(source, site);
-    return site;
-  }
-
-  /// Both translations miss the same local files, so only new findings count.
-  status check_new_findings() const {
-    auto added = after.findings;
-    std::erase_if(added, [&](const finding& found) {
-      return found.rank == severity::harmless
-             || std::ranges::any_of(before.findings, [&](const finding& old) {
-                  return old.key == found.key && old.reason == found.reason;
-                });
-    });
-    std::fputs(findings_text(added).c_str(), stderr);
-    return std::ranges::any_of(added, &finding::needs_decision)
-             ? fail(errc::invalid_argument, "the files refuse that value")
-             : status{};
-  }
-
-  /// Pins the new images of jobs, and inspects those of apps.
-  status take_new_images() {
-    site_objects renewed;
-    for (size_t i = 0; i < after.objects.size(); ++i)
-      if (after.objects[i].fields["image"].text()
-          != before.objects[i].fields["image"].text())
-        renewed.push_back(after.objects[i]);
-    auto digests = resolve_job_images(project, renewed);
-    if (!digests)
-      return digests.error();
-    for (auto& object : wanted)
-      pin_job_image(object, nullptr, *digests);
-    // Without a new volume, the data in a new VOLUME would end with the
-    // container.
-    auto known = project.options.image_volumes;
-    if (!project.options.docker_rules
-        || (inspect_images(project, renewed).empty()
-            && known == project.options.image_volumes))
-      return {};
-    return fail(errc::conflict,
-                "the new image cannot be inspected, or has "
-                "other VOLUMEs, which need the project's files");
-  }
-
-  status add_service(const site_object& from, const site_object& to,
-                     bool is_rotated) {
-    const auto* present = project.find(to.kind, to.id);
-    auto object = to;
-    object.fields = to.kind == "job"     ? jobs[to.id]
-                    : present != nullptr ? present->fields
-                                         : json_value{};
-    if (object.fields.is_null())
-      return fail(errc::conflict, to.name() + " has been removed");
-    auto unchanged = to_json(object.fields);
-    if (auto bad = apply_difference(from, to, object.fields))
-      return bad;
-    if (is_rotated) {
-      json_value labels = object.fields["labels"].members();
-      auto count = leading_number<uint32_t>(labels[renewals_label].text());
-      object.fields.set("labels",
-                        labels.set(renewals_label, std::to_string(count + 1)));
-    }
-    if (to.kind == "app" && to_json(object.fields) == unchanged)
-      return {};
-    // The scheduler would take a scale by hand for that of the files.
-    if (to.fields["instances"].is_null())
-      object.fields.take("instances");
-    wanted.push_back(std::move(object));
-    return {};
-  }
-
-  status add_services() {
-    auto rotated = apps_with_rotated_secrets(project);
-    if (!rotated)
-      return rotated.error();
-    auto is_same_object = [](const site_object& from, const site_object& to) {
-      return from.name() == to.name()
-             && (to.kind == "app" || to.kind == "job"
-                 || to_json(from.fields) == to_json(to.fields));
-    };
-    if (!std::ranges::equal(before.objects, after.objects, is_same_object))
-      return fail(errc::conflict, "that adds or removes a part of the project, "
-                                  "which needs its files");
-    for (size_t i = 0; i < after.objects.size(); ++i)
-      if (const auto& to = after.objects[i];
-          to.kind == "app" || to.kind == "job")
-        if (auto bad
-            = add_service(before.objects[i], to, rotated->contains(to.id)))
-          return bad;
-    return project_secrets{project, release, "", {}}.name_in(wanted, {});
-  }
-
-  result<site_plan> make_plan(const model& old_source, const model& source) {
-    auto has_rules = std::ranges::any_of(project.present, [&](const auto& old) {
-      return project.owns(old) && !old.fields["dockerRules"].is_null();
-    });
-    if (auto bad = check_needs_no_files(old_source, source))
-      return bad;
-    if (auto bad = choose_rules(project, has_rules))
-      return bad;
-    before = translated(old_source);
-    after = translated(source);
-    if (auto bad = check_new_findings())
-      return bad;
-    if (auto bad = add_services())
-      return bad;
-    if (auto bad = take_new_images())
-      return bad;
-    auto plan = project.plan(wanted);
-    if (auto failed
-        = plan ? add_launch_obstacles(project, wanted, *plan) : plan.error())
-      return failed;
-    add_port_conflicts(project, wanted, plan->errors);
-    print_site_messages("warning: ", plan->warnings);
-    if (auto bad = check_no_errors(plan->errors))
-      return bad;
-    return plan;
-  }
-};
-
-status print_settings_outcome(const deployed_project& project,
-                              const site_plan& plan, uint32_t number) {
-  if (project.cluster.tool.json())
-    return write_json(json_object{{"group", project.group},
-                                  {"changes", plan.changes},
-                                  {"release", number}});
-  return write_output(
-    project.group
-    + (project.settings.wait
-         ? " is up\n"
-         : " is applied; --wait follows it until it is up\n")
-    + (number == 0 ? "" : "this is release " + std::to_string(number) + "\n"));
+Translation translate_kept(const model& source,
+                           const translation_options& options) {
+  auto site = translate(source, options);
+  auto sent = encode_translation(source, site);
+  // This computer's files are not those of the release.
+  sent.clear_secrets();
+  return sent;
 }
 
 status not_released(const status& why) {
@@ -199,28 +56,34 @@ status release_settings(const tool_settings& tool, const app_settings& app,
         fail(errc::conflict, name + " would get its value from .env"));
   print_site_messages("warning: ", source->warnings);
   warn_of_unused_variables(*source);
-  flags.commit = (*latest)["commit"].text();
+  if (auto bad = check_needs_no_files(*old_source, *source))
+    return not_released(bad);
   if (flags.message.empty())
     flags.message
       = "settings: " + join_words({renewed.begin(), renewed.end()}, ", ");
-  deployed_project project{tool, app, kept["name"].text()};
-  const release_origin origin{.source = source_to_keep(*source),
-                              .reuses_source = true};
-  project_release release{project, flags, origin};
-  auto failed = release.load();
-  if (!failed && release.latest_number() != (*latest)["release"].number())
-    failed = fail(errc::conflict, "another release has begun meanwhile");
-  if (!failed)
-    failed = project.load();
-  settings_starter starter{project, release, (*latest)["jobs"]};
-  auto plan = failed ? failed : starter.make_plan(*old_source, *source);
-  if (!plan)
-    return not_released(plan.error());
-  failed = project.show(*plan);
-  if (!failed)
-    failed = release.apply(*plan, starter.wanted);
-  return failed ? failed
-                : print_settings_outcome(project, *plan, release.number());
+  project_sender project{tool, app, ProjectRequest::RELEASE_SETTINGS,
+                         kept["name"].text()};
+  auto& request = project.request;
+  request.set_base_release(
+    static_cast<uint32_t>((*latest)["release"].number()));
+  request.set_commit((*latest)["commit"].text());
+  request.set_message(valid_utf8(flags.message));
+  request.set_rolls_back(flags.rolls_back);
+  request.set_source(to_json(source_to_keep(*source)));
+  auto outcome = project.send([&](const Question&, Answer& given) {
+    *given.mutable_former() = translate_kept(*old_source, project.options);
+    *given.mutable_translation() = translate_kept(*source, project.options);
+    return status{};
+  });
+  if (!outcome)
+    return project.plan ? outcome.error() : not_released(outcome.error());
+  if (auto failed = follow_outcome(project, *outcome))
+    return failed;
+  return tool.json()
+           ? write_json(json_object{{"group", project.group},
+                                    {"changes", changes_of(project.plan)},
+                                    {"release", outcome->release()}})
+           : write_output(outcome_view(project, *outcome));
 }
 
 void warn_of_unreleased_variables(release_client releases) {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/planner/release_client.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
-#include "tools/agora/commands/compose/release_client.hpp"
 
 namespace agora::compose {
 

@@ -6,6 +6,7 @@
 #include "actors/frameworks/definition/derived_tasks.hpp"
 #include "actors/frameworks/job/model/job_codec.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/console_jobs.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/container/container_commands.hpp"

@@ -6,9 +6,6 @@
 
 namespace agora {
 
-/// A console is a job, whose id is that of its app or job, this, and a number.
-inline constexpr const char* console_infix = "/_console.";
-
 /// `agora run --like`: runs a command in a new container like that of an app or
 /// a job.
 /// @param services A name or URLs; see services_client.

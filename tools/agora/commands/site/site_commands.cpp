@@ -3,6 +3,7 @@
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include "actors/frameworks/definition/short/short_keys.hpp"
+#include "actors/projects/site/site_applier.hpp"
 #include "actors/projects/site/site_reader.hpp"
 #include "actors/projects/site/site_writer.hpp"
 #include "actors/projects/site/volume_objects.hpp"
@@ -12,7 +13,7 @@
 #include "runtime/security/private_values.hpp"
 #include "tools/agora/commands/app/launch_checks.hpp"
 #include "tools/agora/commands/demand_commands.hpp"
-#include "tools/agora/commands/site/site_applier.hpp"
+#include "tools/agora/commands/site/site_cluster.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 

@@ -1,0 +1,151 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/planner/project_release.hpp"
+
+#include "actors/projects/site/site_applier.hpp"
+#include "runtime/contract/release.hpp"
+
+#include <algorithm>
+
+namespace agora::compose {
+
+namespace {
+
+bool is_batch_of_jobs(const site_batch& batch) {
+  return batch.edits.front().kind == "job";
+}
+
+} // namespace
+
+status project_release::load() {
+  const auto& asked = project_.request;
+  if (!read_at_)
+    read_at_ = project_.now - std::chrono::milliseconds{asked.age_ms()};
+  auto all = client().list();
+  if (!all)
+    return all.error();
+  const auto& list = (*all)["releases"].items();
+  latest_ = list.empty() ? json_value{} : list.front();
+  for (const auto& release : list)
+    if (release["request"].text() == project_.request_id)
+      number_ = static_cast<uint32_t>(release["number"].number());
+  if (number_ != 0 && asked.repeats() == 0)
+    return fail(errc::already_exists, "release " + std::to_string(number_)
+                                        + " has this request's id");
+  secrets_ = (*all)["secrets"];
+  was_overtaken_ = false;
+  // If there is none, the search for its images says so.
+  if (!asked.images_from().empty())
+    if (auto last
+        = release_client{project_.scheduler, group_of(asked.images_from())}
+            .last_success())
+      promoted_ = std::move(*last);
+  return {};
+}
+
+/// Null if the scheduler cannot keep it.
+json_value project_release::source() const {
+  constexpr size_t source_bytes_limit = size_t{256} << 10;
+  const auto& text = project_.request.source();
+  if (secrets_.is_null() || text.size() > source_bytes_limit)
+    return {};
+  auto kept = parse_json(text);
+  return kept ? std::move(*kept) : json_value{};
+}
+
+void project_release::add_origin(json_value& request) const {
+  const auto& asked = project_.request;
+  auto is_promoted = !asked.has_commit() && !promoted_.is_null();
+  request
+    .set("commit", is_promoted ? promoted_["commit"].text() : asked.commit())
+    .set("message", is_promoted && asked.message().empty()
+                      ? promoted_["message"].text()
+                      : asked.message());
+  static_assert(this_release == 25, "only 0.24 refuses the keys below");
+  if (secrets_.is_null())
+    return;
+  const std::chrono::duration<double> age = project_.now - *read_at_;
+  request.set("request", project_.request_id)
+    .set("source", source())
+    .set("reusesSource", asked.action() == ProjectRequest::RELEASE_SETTINGS)
+    .set("ageSeconds", age.count())
+    .set("yields", yields_ && !project_.is_forced);
+}
+
+status project_release::check_fits(const site_plan& plan,
+                                   const site_objects& wanted) const {
+  // Below the scheduler's limit, which also counts the keys' defaults.
+  constexpr size_t bytes_limit = size_t{600} << 10;
+  size_t bytes = 0;
+  for (const auto& one : wanted)
+    bytes += to_json(one.fields).size();
+  for (const auto& one : project_.present)
+    bytes += project_.owns(one) ? to_json(one.fields).size() : 0;
+  if (bytes > bytes_limit
+      || plan.batches.size()
+             - std::ranges::count_if(plan.batches, is_batch_of_jobs)
+           > 1)
+    return fail(errc::too_large,
+                "the project is too large for a release, whose old and new "
+                "definitions may have 600 KiB together");
+  return {};
+}
+
+json_value project_release::request_for(const site_plan& plan,
+                                        const site_objects& wanted) const {
+  site_edits jobs;
+  site_edits present;
+  for (const auto& one : wanted)
+    if (one.kind == "job")
+      jobs.push_back(one);
+  for (const auto& one : project_.present)
+    if (one.kind == "job" && project_.owns(one) && !project_.is_temporary(one))
+      present.push_back(one);
+  json_value request
+    = json_object{{"project", project_.group.substr(1)},
+                  {"after", latest_["number"].number()},
+                  {"isUnchanged", plan.changes.empty()},
+                  {"jobs", site_request("", jobs)["objects"]},
+                  {"presentJobs", site_request("", present)["objects"]}};
+  add_origin(request);
+  if (project_.request.rolls_back())
+    request.set("rollbackAfterSeconds",
+                std::chrono::duration<double>{project_.wait_timeout()}.count());
+  return request;
+}
+
+status project_release::apply(site_plan& plan, const site_objects& wanted) {
+  if (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED") {
+    // A new ${NAME} in a file may change nothing until that variable is set.
+    if (auto kept = source(); !kept.is_null())
+      if (auto failed = client().set_source(latest_["number"], kept);
+          failed && code_of(failed) != errc::conflict)
+        return failed;
+    return project_.apply(plan);
+  }
+  if (auto bad = is_piecemeal_ ? status{} : check_fits(plan, wanted)) {
+    if (project_.request.rolls_back())
+      return bad;
+    project_.events.warn({text_of(bad) + ", so it cannot be rolled back"});
+    is_piecemeal_ = true;
+  }
+  if (is_piecemeal_)
+    return project_.apply(plan);
+  if (auto failed = project_.change_volumes(plan))
+    return failed;
+  auto apps = std::ranges::find_if_not(plan.batches, is_batch_of_jobs);
+  auto begun = send_release(plan, project_.cluster, project_.listing.tenant,
+                            apps == plan.batches.end() ? site_batch{} : *apps,
+                            request_for(plan, wanted));
+  if (begun) {
+    number_ = *begun;
+    return {};
+  }
+  auto seen = latest_number();
+  was_overtaken_ = code_of(begun.error()) == errc::conflict && !load()
+                   && latest_number() != seen;
+  yields_ |= was_overtaken_;
+  return begun.error();
+}
+
+} // namespace agora::compose

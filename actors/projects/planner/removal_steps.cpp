@@ -1,0 +1,147 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/compose/translation/translation_codec.hpp"
+#include "actors/projects/planner/project_eraser.hpp"
+#include "actors/projects/planner/project_steps.hpp"
+#include "runtime/base/words.hpp"
+
+namespace agora::compose {
+
+namespace {
+
+/// `agora down` and `agora project remove`. The steps stand in their order.
+class removal_steps final : public project_steps {
+public:
+  using project_steps::project_steps;
+
+private:
+  step_result begin() override {
+    if (auto failed = project.load())
+      return failed;
+    remover_ = std::make_unique<project_remover>(project_remover{project});
+    if (project.request.action() == ProjectRequest::REMOVE) {
+      eraser_ = std::make_unique<project_eraser>(*remover_);
+      auto refused = eraser_->choose();
+      // An earlier leader has removed all of it.
+      if (code_of(refused) == errc::not_found && project.request.repeats() > 0)
+        return end();
+      return refused ? refused : show_plan();
+    }
+    // These rules make the most binds volumes, so that all are known and
+    // spared.
+    project.options.docker_rules = true;
+    if (project.request.with_files())
+      return translate(std::bind_front(&removal_steps::take_files, this));
+    return choose(std::nullopt);
+  }
+
+  step_result take_files() {
+    auto files = decode_translation(answer.translation(), project.group,
+                                    project.listing.tenant);
+    return files ? choose(std::move(*files)) : files.error();
+  }
+
+  step_result choose(const std::optional<translation>& files) {
+    remover_->choose_objects();
+    remover_->choose_volumes(project.request.deletes_volumes(), files);
+    return show_plan();
+  }
+
+  step_result show_plan() {
+    auto plan = remover_->show_plan();
+    if (!plan)
+      return plan.error();
+    plan_ = std::move(*plan);
+    if (project.request.dry_run())
+      return end();
+    auto next = std::bind_front(&removal_steps::remove_services, this);
+    if (!project.request.asks_first()
+        || (!eraser_ && remover_->deleted.empty()))
+      return go(next);
+    Question question;
+    question.set_confirm(
+      (eraser_ ? "Remove all of this from " + project.group
+               : "Delete the data of " + join_words(remover_->deleted, ", "))
+      + ", for good?");
+    return ask(std::move(question), next);
+  }
+
+  step_result remove_services() {
+    enter(REMOVING);
+    deadline_ = project.now + project.wait_timeout();
+    return carry_out(
+      plan_,
+      [this] {
+        return project.apply(plan_);
+      },
+      [this](const status& failure) {
+        return failure ? failure : await_deployments();
+      });
+  }
+
+  step_result await_deployments() {
+    if (plan_.deployments.empty())
+      return remove_leftovers();
+    auto next = plan_.deployments.extract(plan_.deployments.begin());
+    return await_deployment(
+      next.value().second, deadline_,
+      std::bind_front(&removal_steps::await_deployments, this));
+  }
+
+  step_result remove_leftovers() {
+    auto ids = remover_->list_leftovers();
+    if (!ids)
+      return ids.error();
+    for (const auto& id : *ids)
+      if (auto failed = remove_temporary_job(project.scheduler, id))
+        return failed;
+    return go(std::bind_front(&removal_steps::await_tasks, this));
+  }
+
+  step_result await_tasks() {
+    constexpr step_pause look_pause{100};
+    auto has_tasks = remover_->has_tasks();
+    if (!has_tasks)
+      return has_tasks.error();
+    if (!*has_tasks)
+      return go(std::bind_front(&removal_steps::remove_data, this));
+    if (project.now < deadline_)
+      return next_step{look_pause};
+    return fail(errc::timeout, "tasks of " + project.group
+                                 + " still run after --wait-timeout");
+  }
+
+  step_result remove_data() {
+    auto failed = remover_->destroy_volumes();
+    if (!failed && eraser_)
+      failed = eraser_->erase();
+    // Without its data, no release is worth returning to.
+    else if (!failed && project.request.deletes_volumes())
+      failed = release.client().forget();
+    return failed ? failed : end();
+  }
+
+  [[nodiscard]] step_result end() const {
+    Outcome outcome;
+    outcome.mutable_kept_volumes()->Add(remover_->kept.begin(),
+                                        remover_->kept.end());
+    return next_step{std::move(outcome)};
+  }
+
+  std::unique_ptr<project_remover> remover_;
+  /// Null for `down`.
+  std::unique_ptr<project_eraser> eraser_;
+  site_plan plan_;
+  instant deadline_;
+};
+
+} // namespace
+
+std::unique_ptr<procedure> make_removal_steps(site_access cluster,
+                                              std::string id,
+                                              ProjectRequest request) {
+  return std::make_unique<removal_steps>(std::move(cluster), std::move(id),
+                                         std::move(request));
+}
+
+} // namespace agora::compose

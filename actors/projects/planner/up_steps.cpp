@@ -1,0 +1,240 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/compose/translation/translation_codec.hpp"
+#include "actors/projects/planner/project_rules.hpp"
+#include "actors/projects/planner/project_steps.hpp"
+#include "actors/projects/planner/up_checks.hpp"
+#include "actors/projects/planner/up_planner.hpp"
+
+namespace agora::compose {
+
+namespace {
+
+/// `agora up`. The steps stand in their order.
+class up_steps final : public project_steps {
+public:
+  using project_steps::project_steps;
+
+private:
+  step bound(step_result (up_steps::*member)()) {
+    return std::bind_front(member, this);
+  }
+
+  step_result begin() override {
+    enter(PLANNING);
+    project.options = {};
+    planner_ = std::make_unique<up_planner>(project, release);
+    if (auto failed = release.load())
+      return failed;
+    if (release.number() != 0)
+      return next_step{outcome_of({})};
+    if (auto failed = project.load())
+      return failed;
+    const auto& asked = project.request;
+    if (auto refused
+        = choose_rules(project, asked.has_docker_rules()
+                                  ? std::optional{asked.docker_rules()}
+                                  : std::nullopt))
+      return refused;
+    project.options.awaits_image_volumes = true;
+    return translate(bound(&up_steps::take_translation));
+  }
+
+  step_result take_translation() {
+    auto bad = planner_->take(answer.translation());
+    return bad ? bad : choose_images();
+  }
+
+  step_result choose_images() {
+    if (auto failed = planner_->choice.choose(inspector))
+      return failed;
+    if (inspector.is_busy())
+      return await_inspections(bound(&up_steps::choose_images));
+    auto refused = planner_->complete();
+    return refused ? refused : check();
+  }
+
+  /// Nothing is built or sent for a plan that cannot work.
+  step_result check() {
+    constexpr step_pause startup_pause{100};
+    auto plan = planner_->make_plan();
+    auto failed
+      = plan ? add_launch_obstacles(project, planner_->site.objects, *plan)
+             : plan.error();
+    if (should_await_agent())
+      return go(bound(&up_steps::check), startup_pause);
+    if (failed)
+      return failed;
+    project.events.warn(plan->warnings);
+    if (auto refused = project.events.check(plan->errors))
+      return refused;
+    plan_ = std::move(*plan);
+    if (project.request.dry_run() || planner_->choice.builds.empty())
+      return go(bound(&up_steps::send_secrets));
+    enter(BUILDING);
+    Question question;
+    *question.mutable_jobs() = project.open_jobs();
+    *question.mutable_build() = planner_->choice.question();
+    return ask(std::move(question), bound(&up_steps::take_images));
+  }
+
+  step_result take_images() {
+    auto failed = planner_->choice.take(answer);
+    // A build may take long enough for the cluster to change.
+    if (!failed && answer.is_new())
+      failed = project.load();
+    return failed ? failed : send_secrets();
+  }
+
+  step_result send_secrets() {
+    auto is_dry = project.request.dry_run();
+    if (auto failed = is_dry ? status{} : planner_->secrets.send())
+      return failed;
+    auto rotated = apps_with_rotated_secrets(project);
+    if (!rotated)
+      return rotated.error();
+    planner_->outdated = std::move(*rotated);
+    if (project.options.docker_rules)
+      planner_->outdated.merge(stopped_apps(project));
+    known_volumes_ = project.options.image_volumes;
+    if (is_dry)
+      return plan_with_images();
+    planner_->choice.name_images();
+    return resolve_digests();
+  }
+
+  step_result resolve_digests() {
+    auto digests
+      = resolve_job_images(project, inspector, planner_->site.objects);
+    if (!digests)
+      return digests.error();
+    if (inspector.is_busy()) {
+      enter(INSPECTING);
+      return await_inspections(bound(&up_steps::resolve_digests));
+    }
+    planner_->job_digests = std::move(*digests);
+    return project.options.docker_rules ? inspect_volumes()
+                                        : plan_with_images();
+  }
+
+  step_result inspect_volumes() {
+    auto unknown = inspect_images(project, inspector, planner_->site.objects);
+    if (!unknown) {
+      enter(INSPECTING);
+      return await_inspections(bound(&up_steps::inspect_volumes));
+    }
+    planner_->uninspected = std::move(*unknown);
+    return plan_with_images();
+  }
+
+  step_result plan_with_images() {
+    project.options.awaits_image_volumes = false;
+    if (known_volumes_ != project.options.image_volumes
+        || !planner_->uninspected.empty())
+      return translate(bound(&up_steps::take_second_translation));
+    auto failed = planner_->outdated.empty() && planner_->choice.builds.empty()
+                      && planner_->job_digests.empty()
+                    ? status{}
+                    : plan_again();
+    return failed ? failed : step_result{go(bound(&up_steps::fill_volumes))};
+  }
+
+  /// It has a volume for each VOLUME of the images.
+  step_result take_second_translation() {
+    auto failed = planner_->take(answer.translation());
+    if (!failed)
+      failed = planner_->complete();
+    if (!failed)
+      failed = check_volumes_stay(project, planner_->site.objects);
+    if (!failed)
+      failed = plan_again();
+    return failed ? failed : step_result{go(bound(&up_steps::fill_volumes))};
+  }
+
+  /// The volumes get their files before any service starts on them.
+  step_result fill_volumes() {
+    if (planner_->site.uploads.empty() || project.request.dry_run())
+      return show_plan();
+    enter(FILLING_VOLUMES);
+    if (auto failed = project.change_volumes(plan_))
+      return failed;
+    planner_->choice.name_images();
+    Question question;
+    *question.mutable_jobs() = project.open_jobs();
+    *question.mutable_send_binds() = binds_to_send(project, planner_->site);
+    return ask(std::move(question), bound(&up_steps::take_sent_binds));
+  }
+
+  step_result take_sent_binds() {
+    auto& sent = planner_->uploaded;
+    sent.times = {answer.sent_times().begin(), answer.sent_times().end()};
+    sent.held_back = {answer.held_back().begin(), answer.held_back().end()};
+    if (auto failed = sent.times.empty() && sent.held_back.empty()
+                        ? status{}
+                        : plan_again())
+      return failed;
+    plan_.of_masters.clear();
+    return show_plan();
+  }
+
+  step_result show_plan() {
+    planner_->secrets.add_changes(project.show(plan_));
+    if (project.request.dry_run())
+      return end({});
+    enter(RELEASING);
+    return carry_out(
+      plan_,
+      [this] {
+        return release.apply(plan_, planner_->planned);
+      },
+      std::bind_front(&up_steps::end, this));
+  }
+
+  step_result end(const status& failure) {
+    constexpr int attempts_limit = 5;
+    if (release.was_overtaken() && ++attempts_ < attempts_limit) {
+      project.events.add().set_progress(
+        "another release has begun meanwhile; planning again");
+      // That release may name them.
+      project.traces = {.has_jobs = project.traces.has_jobs};
+      return go(bound(&up_steps::begin));
+    }
+    if (failure)
+      return failure;
+    const auto& site = planner_->site;
+    auto outcome = outcome_of(plan_);
+    for (const auto& object : site.objects)
+      if (site.needs_balancer && object.kind != "volume")
+        outcome.add_published(object.id);
+    outcome.set_http_port(project.options.http_port);
+    for (const auto& found : site.findings)
+      *outcome.add_findings() = encode_finding(found);
+    outcome.set_skips_builds(!planner_->choice.builds.empty());
+    outcome.set_skips_binds(!site.uploads.empty());
+    return next_step{std::move(outcome)};
+  }
+
+  status plan_again() {
+    auto plan = planner_->make_plan();
+    if (!plan)
+      return plan.error();
+    plan_ = std::move(*plan);
+    return project.events.check(plan_.errors);
+  }
+
+  std::unique_ptr<up_planner> planner_;
+  site_plan plan_;
+  /// The images' VOLUMEs with which the files were first translated.
+  std::map<std::string, std::set<std::string>> known_volumes_;
+  int attempts_ = 0;
+};
+
+} // namespace
+
+std::unique_ptr<procedure> make_up_steps(site_access cluster, std::string id,
+                                         ProjectRequest request) {
+  return std::make_unique<up_steps>(std::move(cluster), std::move(id),
+                                    std::move(request));
+}
+
+} // namespace agora::compose

@@ -1,0 +1,196 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "actors/projects/requests/request_book.hpp"
+
+#include <algorithm>
+
+namespace agora::compose {
+
+namespace {
+
+status unknown_request() {
+  return fail(errc::not_found, "the leader knows no such request");
+}
+
+} // namespace
+
+void request_book::take(request_call call, instant now) {
+  std::visit(
+    [&](auto& asked) {
+      serve(std::move(asked), now);
+    },
+    call);
+}
+
+request_book::entry* request_book::find(const std::string& id) {
+  auto found = std::ranges::find(entries_, id, &entry::id);
+  return found != entries_.end() ? &*found : nullptr;
+}
+
+size_t request_book::open_count() const {
+  return std::ranges::count_if(entries_, [](const entry& request) {
+    return !request.machine.has_ended();
+  });
+}
+
+/// Each open request holds its scheduler's definitions in memory.
+status request_book::check_room(const submission& submitted) const {
+  constexpr size_t project_limit = 16;
+  const size_t owner_limit = submitted.owner.empty() ? 64 : 16;
+  size_t of_project = 0;
+  size_t of_owner = 0;
+  for (const auto& request : entries_)
+    if (!request.machine.has_ended()) {
+      of_project += request.project == submitted.project ? 1 : 0;
+      of_owner += request.owner == submitted.owner ? 1 : 0;
+    }
+  if (of_project >= project_limit || of_owner >= owner_limit
+      || open_count() >= open_limit)
+    return fail(errc::limit_reached,
+                "too many releases are being prepared; try again later");
+  return {};
+}
+
+void request_book::serve(turn_call call, instant now) {
+  auto* request = find(call.id);
+  if (request == nullptr && call.submitted) {
+    auto& submitted = *call.submitted;
+    if (auto full = check_room(submitted))
+      return call.reply(full);
+    RequestView identity;
+    identity.set_id(call.id);
+    identity.set_action(call.turn.request().action());
+    identity.set_author(submitted.author);
+    request_machine machine{std::move(identity), std::move(submitted.steps),
+                            now};
+    for (auto& other : entries_)
+      if (other.project == submitted.project && !other.machine.has_ended()
+          && !other.machine.is_undoing() && !call.turn.request().dry_run()) {
+        other.machine.note_company();
+        machine.note_company();
+      }
+    request = &entries_.emplace_back(entry{call.id, call.turn.key(),
+                                           submitted.project, submitted.owner,
+                                           std::move(machine)});
+  }
+  if (request == nullptr || request->key != call.turn.key())
+    return call.reply(
+      call.submitted ? fail(errc::already_exists, "another request has this id")
+                     : unknown_request());
+  request->machine.hear(call.turn, now);
+  await_news({call.id, call.turn.after(), true,
+              call.turn.is_busy() ? now : now + longest_call,
+              std::move(call.reply)});
+}
+
+void request_book::serve(watch_call call, instant now) {
+  const auto* request = find(call.id);
+  if (request == nullptr || request->project != call.project)
+    return call.reply(unknown_request());
+  await_news(
+    {call.id, call.after, false, now + longest_call, std::move(call.reply)});
+}
+
+void request_book::serve(const list_call& call, instant now) {
+  RequestList list;
+  auto is_known = call.id.empty();
+  for (auto& request : entries_) {
+    if (request.project != call.project
+        || (!call.id.empty() && request.id != call.id))
+      continue;
+    is_known = true;
+    if (call.canceller && request.machine.has_ended())
+      continue;
+    if (call.canceller)
+      request.machine.cancel(*call.canceller, now);
+    *list.add_requests() = request.machine.view(UINT32_MAX, false);
+  }
+  call.reply(is_known ? result<RequestList>{std::move(list)}
+                      : unknown_request());
+}
+
+void request_book::await_news(waiting_call call) {
+  constexpr ptrdiff_t watchers_limit = 32;
+  if (std::ranges::count(waiting_, call.id, &waiting_call::id)
+      >= (call.is_sender ? 2 : 1) * watchers_limit)
+    return call.reply(
+      fail(errc::limit_reached, "too many clients follow this request"));
+  waiting_.push_back(std::move(call));
+}
+
+void request_book::end_step(const std::string& id, step_report report,
+                            instant now) {
+  // An entry stays as long as its step runs.
+  find(id)->machine.end_step(std::move(report), now);
+}
+
+/// It would count on a volume or a secret that another request removes.
+bool request_book::is_held_up(const entry& request) const {
+  return !request.machine.is_undoing()
+         && std::ranges::any_of(entries_, [&](const entry& other) {
+              return other.machine.is_undoing()
+                     && other.project == request.project;
+            });
+}
+
+std::vector<due_step> request_book::advance(instant now) {
+  std::vector<due_step> due;
+  for (auto& request : entries_)
+    if (request.machine.next_deadline() && !is_held_up(request))
+      if (auto steps = request.machine.start_step(now))
+        due.push_back({request.id, request.owner, std::move(steps)});
+  answer_calls(now);
+  forget_old(now);
+  return due;
+}
+
+void request_book::answer_calls(instant now) {
+  std::erase_if(waiting_, [&](const waiting_call& call) {
+    const auto* request = find(call.id);
+    if (request == nullptr || request->machine.is_deposed())
+      call.reply(fail(errc::not_leader, "this master no longer leads"));
+    else if (now >= call.until || request->machine.has_news(call.after))
+      call.reply(request->machine.view(call.after, call.is_sender));
+    else
+      return false;
+    return true;
+  });
+}
+
+void request_book::forget_old(instant now) {
+  constexpr std::chrono::minutes retention{10};
+  constexpr size_t ended_limit = 512;
+  constexpr size_t ended_bytes_limit = size_t{64} << 20;
+  size_t count = 0;
+  size_t bytes = 0;
+  for (auto at = entries_.end(); at != entries_.begin();) {
+    auto& request = *--at;
+    if (request.machine.has_ended()) {
+      request.expires = request.expires.value_or(now + retention);
+      ++count;
+      bytes += request.machine.event_bytes();
+    }
+    if (request.machine.is_deposed()
+        || (request.expires
+            && (now >= *request.expires || count > ended_limit
+                || bytes > ended_bytes_limit)))
+      at = entries_.erase(at);
+  }
+}
+
+std::optional<instant> request_book::next_deadline() const {
+  std::optional<instant> first;
+  auto add = [&](std::optional<instant> deadline) {
+    if (deadline && (!first || *deadline < *first))
+      first = deadline;
+  };
+  for (const auto& request : entries_)
+    add(request.expires || is_held_up(request)
+          ? request.expires
+          : request.machine.next_deadline());
+  for (const auto& call : waiting_)
+    add(call.until);
+  return first;
+}
+
+} // namespace agora::compose

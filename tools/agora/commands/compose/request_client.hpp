@@ -1,0 +1,56 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "tools/agora/commands/site/site_cluster.hpp"
+
+#include "agora/compose/requests.pb.h"
+
+#include <mutex>
+
+namespace agora::compose {
+
+/// Sends one request to the leader, and follows its events. After a failover,
+/// it sends the request to the new leader. SIGINT, SIGTERM and SIGHUP cancel
+/// the request before they end the process.
+class request_client {
+public:
+  /// Gets each event but the last. It answers a question, and an error ends the
+  /// request.
+  using event_handler = std::function<status(const Event&, Answer&)>;
+
+  /// @param id Empty for a random one.
+  request_client(site_cluster& cluster, ProjectRequest request, std::string id);
+
+  /// @returns errc::unreachable if no master has led for --timeout.
+  result<Outcome> run(const event_handler& handle);
+
+  /// While it is held, no signal ends the request. So a job that is started
+  /// under it cannot be left behind.
+  static std::mutex& signal_lock();
+
+private:
+  result<RequestView> take_turn(Turn& turn);
+  Answer answer_to(const Event& event, const event_handler& handle);
+
+  site_cluster& cluster_;
+  ProjectRequest request_;
+  std::string key_;
+  std::string path_;
+  /// Of the leader, with `path_`; empty while it is not known.
+  std::string url_;
+  std::chrono::steady_clock::time_point began_
+    = std::chrono::steady_clock::now();
+};
+
+/// The path of the requests of a project, by its group.
+std::string requests_path(const std::string& group);
+
+/// Sends a request whose target is a path to the leader's HTTP port, and
+/// returns the body of a 200.
+result<std::string> ask_leader(site_cluster& cluster, http_request request);
+
+/// For a request: the name of the framework that --services means.
+result<std::string> services_name(const site_cluster& cluster);
+
+} // namespace agora::compose

@@ -1,0 +1,14 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+namespace agora::compose {
+
+/// The whole life of a master's child for one upload; see
+/// runtime/contract/project_uploads.hpp.
+/// @returns its exit status.
+int send_upload(const std::string& directory);
+
+} // namespace agora::compose
