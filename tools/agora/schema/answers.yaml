@@ -444,4 +444,5 @@ Attempt:
     retryAt: time
     imageDigest: text
     exitCode: signed
+    cause: text
     message: text

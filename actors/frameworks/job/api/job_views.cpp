@@ -45,6 +45,8 @@ json_value attempt_view(const Attempt& attempt) {
   put_outcome(view, attempt);
   put_time(view, "retryAt", attempt.retry_at());
   put_text(view, "message", attempt.message());
+  if (attempt.has_cause())
+    view.set("cause", v1::TaskCause::Kind_Name(attempt.cause()));
   put_text(view, "imageDigest", attempt.image_digest());
   return view;
 }

@@ -9,6 +9,7 @@
 #include "actors/frameworks/job/runs/run_lifecycle.hpp"
 #include "actors/frameworks/job/state/run_id.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/stored_wording.hpp"
 #include "runtime/validation/agent_needs.hpp"
 #include "runtime/validation/container_options.hpp"
 
@@ -76,10 +77,14 @@ void note_status(Attempt& attempt, const v1::TaskStatus& update,
            && outcome != attempt_outcome::succeeded
            && !update.message().empty())
     attempt.set_message(valid_utf8(update.message().substr(0, message_bytes)));
+  attempt.clear_cause();
   if (outcome != attempt_outcome::alive
       && outcome != attempt_outcome::unreachable) {
     attempt.set_ended_at(now);
     attempt.set_exit_code(exit_code_of(update));
+    if (auto kind = stored_wording::cause_of(update).kind();
+        kind != v1::TaskCause::OTHER)
+      attempt.set_cause(kind);
   }
 }
 

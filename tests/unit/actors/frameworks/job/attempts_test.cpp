@@ -25,6 +25,24 @@ TEST_F(JobMachineTest, ABackoffSurvivesAFailoverAndAClockStep) {
               HasSubstr("timeout"));
 }
 
+TEST_F(JobMachineTest, AnAttemptKeepsTheCauseOfItsFailure) {
+  deploy("/a", "retries: 2");
+  auto run = start("/a");
+  auto failure = update_of(launch("/a"), v1::TASK_FAILED, {}, "it has no tag");
+  failure.mutable_update()->mutable_status()->mutable_cause()->set_kind(
+    v1::TaskCause::IMAGE_MISSING);
+  handle(failure);
+  wait(one_minute);
+  report(launch("/a"), v1::TASK_FAILED,
+         TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY);
+  wait(one_minute);
+  report(launch("/a"), v1::TASK_FAILED, {}, "exited with status 3");
+  fail_over();
+  EXPECT_EQ(record(run).attempts(0).cause(), v1::TaskCause::IMAGE_MISSING);
+  EXPECT_EQ(record(run).attempts(1).cause(), v1::TaskCause::OUT_OF_MEMORY);
+  EXPECT_FALSE(record(run).attempts(2).has_cause());
+}
+
 TEST_F(JobMachineTest, DrainsRebootsAndLostAgentsUseUpNoRetry) {
   deploy("/a", "atMostOnce: false");
   start("/a");
