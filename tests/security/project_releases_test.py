@@ -156,6 +156,24 @@ class ProjectReleasesTest(ProjectsBase):
                 "job", "runs", "/slow/migrate")["runs"]],
             ["KILLED", "SUCCEEDED"])
 
+    def test_a_cancelled_first_release_leaves_no_app_and_no_job(self):
+        self.begin("early")
+        self.ci(*self.write(
+            "1", migration="until [ -e /data/go ]; do sleep 0.1; done"))
+        run = eventually(lambda: [
+            run for run in self.listed("job", "runs", "/early/migrate")["runs"]
+            if run["state"] == "RUNNING"])[0]
+        status, body = self.http(
+            self.root, "POST", "/agora/projects/early/cancel", self.token)
+        self.assertEqual((status, json.loads(body).get("failure")),
+                         (200, "it was cancelled by ci"))
+        eventually(lambda: "/early/" not in self.agora("app", "list"))
+        eventually(lambda: "active runs" in self.releases()[0]["waitsFor"])
+        self.http(self.root, "POST", f"/agora/runs/{run['id']}/kill",
+                  self.token)
+        eventually(lambda: "waitsFor" not in self.releases()[0])
+        self.assertNotIn("/early/", self.agora("job", "list"))
+
     def test_a_failure_brings_nothing_back_that_the_token_may_not_have(self):
         self.begin("given")
         self.agora("secret", "set", "admins", stdin="x")

@@ -71,7 +71,7 @@ agora_library(actors/frameworks/service_decisions ACTORS
           balancing/route_judge.cpp deployment/image_pins.cpp
           balancing/key_checks.cpp rebalance/rebalance_handler.cpp
           state/receipt_table.cpp deployment/take_over.cpp
-          projects/bind_history.cpp
+          deployment/reversal_planner.cpp projects/bind_history.cpp
           projects/release_table.cpp projects/release_planner.cpp
           projects/release_handler.cpp projects/variable_table.cpp
           state/primary_role.cpp deployment/primary_handler.cpp

@@ -83,6 +83,8 @@ struct project_user {
   uint64_t versions = 0;
   /// The latest release that it has seen; null for none.
   json_value latest = {};
+  /// The releases whose cancellation was acknowledged.
+  std::set<double> cancelled = {};
 
   static json_value object_of(const char* kind, const char* id,
                               const std::string& command, const char* more) {
@@ -93,7 +95,8 @@ struct project_user {
   }
 
   /// A rollback's release has the commit of the one that it restores.
-  void release(const std::string& verb, bool rolls_back) {
+  /// @param stalls Its app fits on no machine.
+  void release(const std::string& verb, bool rolls_back, bool stalls = false) {
     auto version = std::to_string(++versions);
     json_value asked = json_object{
       {"project", "p"},
@@ -110,6 +113,8 @@ struct project_user {
     auto app = object_of("app", "/p/web", "serve " + version,
                          R"({"afterJobs": ["/p/migrate"], "portDefinitions": [],
                              "maxLaunchDelaySeconds": 4})");
+    if (stalls)
+      app.set("fields", app.take("fields").set("cpus", 1000));
     api.request(
       {"POST",
        "/agora/site?force=true",
@@ -119,12 +124,28 @@ struct project_user {
        {}});
   }
 
+  void see(const json_value& release) {
+    latest = release;
+    if (latest["state"].text() == "SUCCEEDED"
+        && cancelled.contains(latest["number"].number()))
+      sim.violated("a cancelled release has succeeded: " + to_json(latest));
+  }
+
+  void cancel() {
+    api.request({"POST", "/agora/projects/p/cancel", {}, {}, {}},
+                [this](const http_response& got) {
+                  if (got.status == 200)
+                    cancelled.insert(
+                      (*parse_json(got.body))["number"].number());
+                });
+  }
+
   void look() {
     api.request({"GET", "/agora/projects", {}, {}, {}},
                 [this](const http_response& got) {
                   if (auto body = parse_json(got.body);
                       body && !(*body)["projects"].items().empty())
-                    latest = (*body)["projects"].items().front();
+                    see((*body)["projects"].items().front());
                 });
   }
 
@@ -146,6 +167,36 @@ struct project_user {
                  + to_json(latest);
   }
 };
+
+/// The schedulers crash around the answer, and the user asks until it has one.
+void cancel_in_failover(project_user& user, const project_checker& checker,
+                        const plan& how) {
+  auto& sim = user.sim;
+  const auto version = user.latest["commit"].text();
+  const auto number = user.latest["number"].number() + 1;
+  user.release("migrate", false, true);
+  sim.run(sim.now() + 5s);
+  user.cancel();
+  sim.run(sim.now() + user.random.between(0ms, 30ms));
+  for (auto& machine : user.cluster.frameworks()) {
+    while (!machine->lives.empty())
+      user.cluster.crash_framework(*machine);
+    user.cluster.start_framework(*machine);
+  }
+  await(
+    sim, how.settle_limit, "is not rolled back after a cancellation",
+    [&]() -> std::string {
+      if (!user.cancelled.contains(number))
+        user.cancel();
+      user.look();
+      return user.latest["number"].number() == number + 1
+                 && user.latest["state"].text() == "SUCCEEDED"
+                 && checker.serving() == std::set{version}
+               ? ""
+               : to_json(user.latest);
+    },
+    2s);
+}
 
 } // namespace
 
@@ -181,6 +232,10 @@ seeds::seed_result run_projects(const seeds::seed_order& order) {
     else
       user.release(random.chance(0.25) ? "fail" : "migrate",
                    random.chance(0.5));
+    if (random.chance(0.3)) {
+      sim.run(sim.now() + random.between(1ms, 3s));
+      user.cancel();
+    }
   }
   faults.heal();
   // Requests that were sent under the faults are over by then.
@@ -198,11 +253,13 @@ seeds::seed_result run_projects(const seeds::seed_order& order) {
       },
       2s);
   }
+  cancel_in_failover(user, checker, how);
   return {sim.violation(),
           "profile=projects faults=" + std::string{to_string(how.how)}
             + " hash=" + std::to_string(sim.hash()),
           {{"faults", faults.faults()},
            {"migrations", checker.migrations.size()},
+           {"cancelled", user.cancelled.size()},
            {"served", checker.served.size()},
            {"reports", checker.reports}}};
 }

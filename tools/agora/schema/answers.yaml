@@ -310,6 +310,7 @@ Release:
     waitsFor: text
     hasEarlyJobs: flag
     overtaken: flag
+    cancelled: flag
     images: {map: text}
     runs: [{keys: {kind: {words: [app, job]}, id: text, release: count, instances: count}}]
 SiteOutcome:

@@ -74,6 +74,7 @@ parameters:
   project: {is: text, means: A project's group without its slash, example: shop}
   release: {is: text, means: A release's number, example: "1"}
   releaseTo: {name: to, is: text, means: The release to return to; by default the previous successful one}
+  releaseNumber: {name: number, is: text, means: Cancel only if this release is the running one}
 
   force: {is: flag, means: Cancel the deployments or runs that are in the way}
   dryRun: {is: flag, means: "Check and plan, but change nothing"}
@@ -208,6 +209,7 @@ routes:
     DELETE /agora/projects/{project}/releases: {name: forgetReleases, does: Forgets a project's releases, takes: [dryRun], 200: object}
     GET /agora/projects/{project}/releases/{release}: {name: getRelease, does: "Shows a release, and what runs now", 200: Release}
     POST /agora/projects/{project}/rollback: {name: rollBackProject, does: Returns all apps and jobs to an earlier release, takes: [releaseTo, dryRun], 200: Release}
+    POST /agora/projects/{project}/cancel: {name: cancelRelease, does: "Fails the running release, and returns to the last success", takes: [releaseNumber, dryRun], 200: Release}
     GET /agora/projects/{project}/variables: {name: getVariables, does: Gives the variables of a project's Compose files, needs: operate, 200: {keys: {variables: {map: text}, secrets: [text], shares: {map: [text]}}}}
     PATCH /agora/projects/{project}/variables: {name: setVariables, does: "Sets variables, or removes those that are null", takes: [dryRun], body: object, 200: object}
     PATCH /agora/projects/{project}/shares: {name: setShares, does: Says which other projects may name each secret, takes: [dryRun], body: {map: [text]}, 200: object}

@@ -51,7 +51,7 @@ subject subject_of(std::string_view action) {
                 "explain_service", "get_traffic", "list_releases",
                 "get_release", "roll_back_project", "forget_project",
                 "get_console", "get_variables", "set_variables", "set_shares",
-                "get_source", "set_source"}))
+                "get_source", "set_source", "cancel_release"}))
     return subject::service_or_group;
   // clang-format on
   if (is_among({"create_group", "update_group", "list_health"}))

@@ -185,7 +185,9 @@ json_value release_summary(const service_parts& view,
     out.set("rolledBackBy", release.rolled_back_by());
   if (release.has_failure())
     out.set("failure", release.failure());
-  if (release.state() == ReleaseRecord::RUNNING)
+  if (release.was_cancelled())
+    out.set("cancelled", true);
+  if (release.state() == ReleaseRecord::RUNNING || release.removes_jobs())
     out.set("waitsFor", view.releases.explain(release.group()));
   if (release.state() != ReleaseRecord::SUCCEEDED)
     out.set("hasEarlyJobs", release.has_early_jobs())

@@ -110,6 +110,8 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"GET", "agora/projects/?/releases/?", "get_release", view, {get_release}},
   {"POST", "agora/projects/?/rollback", "roll_back_project",
    operate, {roll_back_project}},
+  {"POST", "agora/projects/?/cancel", "cancel_release",
+   operate, {cancel_release}},
   {"DELETE", "agora/projects/?/releases", "forget_project",
    operate, {forget_project}},
   {"GET", "agora/projects/?/variables", "get_variables",

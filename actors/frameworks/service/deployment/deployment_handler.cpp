@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/deployment/deployment_handler.hpp"
 
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
+#include "actors/frameworks/service/deployment/reversal_planner.hpp"
 #include "actors/frameworks/service/deployment/volume_changes.hpp"
 #include "runtime/base/utf8.hpp"
 
@@ -11,13 +12,6 @@
 namespace agora::service {
 
 namespace {
-
-bool holds_work(const service_table& table, const std::string& id) {
-  auto child = table.children.find(id);
-  return !table.reservations_of(id).empty()
-         || (child != table.children.end()
-             && child->second.record.has_framework_id());
-}
 
 /// Names the services that the cancellation of `lock` leaves unfinished.
 void warn_of_halted(const service_table& table, const deployment& lock,
@@ -277,43 +271,9 @@ change_outcome
 deployment_handler::roll_back(const std::string& id, const rollout_end& end,
                               findings& found,
                               const std::set<std::string>& spared) {
-  const auto& which = context_.table.deployments.at(id);
   service_change change;
-  change.force = change.removes_frameworks = true;
-  std::vector<std::string> kept;
-  for (const auto& step : which.steps) {
-    for (const auto& member : step) {
-      if (spared.contains(member))
-        continue;
-      const auto& service = *context_.table.find(member);
-      const auto& record = service.record;
-      auto& spec = change.services[member];
-      // A framework that has finished is deleted, or it would run again.
-      if (auto child = context_.table.children.find(member);
-          child != context_.table.children.end()
-          && child->second.record.has_ended_version()
-          && child->second.record.ended_version() == record.target().version())
-        continue;
-      if (service.has_canary()) {
-        spec = stable_spec(context_.table, service);
-      } else if (record.has_original()) {
-        spec = record.original();
-      } else if (record.has_target() && holds_work(context_.table, member)) {
-        // Only a deletion destroys data, or ends a framework's tasks.
-        set_instances(spec.emplace(record.target()), 0);
-        spec->clear_scaled_by_hand();
-        kept.push_back(member);
-      }
-    }
-  }
-  for (const auto& group : which.record.created_groups())
-    if (std::ranges::none_of(kept, [&](const std::string& member) {
-          return member.starts_with(group + "/");
-        }))
-      change.groups[group].reset();
-  for (const auto& entry : which.record.original_groups())
-    change.groups[entry.first].emplace(entry.second.dependencies().begin(),
-                                       entry.second.dependencies().end());
+  add_reversal(change, context_.table, context_.table.deployments.at(id),
+               spared);
   return deploy(std::move(change), std::string{id}, end, found);
 }
 

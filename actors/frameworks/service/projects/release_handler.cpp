@@ -30,12 +30,21 @@ http_request job_site_request(const json_value& body) {
           "release"};
 }
 
-std::string refusal_of_jobs(const json_value& answer) {
-  auto text = "its jobs were refused: " + answer["message"].text();
+std::string errors_in(const json_value& answer) {
+  auto text = answer["message"].text();
   for (const auto& detail : answer["details"].items())
     for (const auto& error : detail["errors"].items())
       text += "; " + detail["path"].text() + ": " + error.text();
   return text;
+}
+
+std::string refusal_of_jobs(const json_value& answer) {
+  return "its jobs were refused: " + errors_in(answer);
+}
+
+std::string stored_failure(const std::string& why) {
+  constexpr size_t failure_bytes = 2'000;
+  return valid_utf8(why.substr(0, failure_bytes));
 }
 
 } // namespace
@@ -79,6 +88,8 @@ uint32_t release_handler::begin(ReleaseRecord release) {
   auto number = is_repeat ? last->number() : next_number(group);
   if (is_repeat && last->has_deadline() && !release.has_deadline())
     release.set_deadline(last->deadline());
+  if (is_repeat && last->has_added())
+    *release.mutable_added() = last->added();
   release.set_created_at(is_repeat ? last->created_at() : context_.now);
   if (!is_repeat && last != nullptr && is_open(*last))
     give_up(*last, "release " + std::to_string(number) + " has replaced it",
@@ -100,26 +111,53 @@ uint32_t release_handler::begin(ReleaseRecord release) {
   return number;
 }
 
-uint32_t release_handler::roll_back(rollback_plan plan, findings& found) {
-  uint32_t number = 0;
+/// Leaves only the plan's release.
+void release_handler::deploy_plan(rollback_plan& plan, findings& found) {
   const auto* last = latest_release(table_.of(plan.release.group()));
   plan.change.release_bytes = plan.release.ByteSizeLong()
                               + (last != nullptr ? last->ByteSizeLong() : 0);
+  deployments_.submit(std::move(plan.change), found);
+  if (!found.errors.empty())
+    return;
+  for (auto& [id, rule] : plan.rules) {
+    if (rule)
+      context_.table.rules[id] = std::move(*rule);
+    else
+      context_.table.rules.erase(id);
+    context_.table.save_rule(id);
+    context_.changed.insert(id);
+  }
+}
+
+uint32_t release_handler::roll_back(rollback_plan plan, findings& found) {
+  uint32_t number = 0;
   context_.commits.atomically([&] {
-    deployments_.submit(std::move(plan.change), found);
-    if (!found.errors.empty())
-      return;
-    for (auto& [id, rule] : plan.rules) {
-      if (rule)
-        context_.table.rules[id] = std::move(*rule);
-      else
-        context_.table.rules.erase(id);
-      context_.table.save_rule(id);
-      context_.changed.insert(id);
-    }
-    number = begin(std::move(plan.release));
+    deploy_plan(plan, found);
+    if (found.errors.empty())
+      number = begin(std::move(plan.release));
   });
   return number;
+}
+
+ReleaseRecord release_handler::cancel(ReleaseRecord release,
+                                      const std::string& why,
+                                      rollback_plan plan, findings& found) {
+  const auto group = release.group();
+  context_.commits.atomically([&] {
+    deploy_plan(plan, found);
+    if (!found.errors.empty())
+      return;
+    release.set_was_cancelled(true);
+    if (plan.release.has_restores())
+      release.set_rolled_back_by(next_number(group));
+    give_up(release, why, failure_kind::cancelled);
+    release = *latest_release(table_.of(group));
+    watches_[group] = {.is_asking = watches_[group].is_asking,
+                       .waits_for = "the removal of its jobs"};
+    if (plan.release.has_restores())
+      begin(std::move(plan.release));
+  });
+  return release;
 }
 
 void release_handler::forget(const std::string& group) {
@@ -160,7 +198,7 @@ std::optional<timestamp> release_handler::next_deadline() const {
 bool release_handler::has_unsent_jobs() const {
   return std::ranges::any_of(watches_, [this](const auto& entry) {
     const auto* release = latest_release(table_.of(entry.first));
-    return release != nullptr && is_open(*release)
+    return release != nullptr && is_open(*release) && !release->was_cancelled()
            && !release->has_early_jobs();
   });
 }
@@ -172,6 +210,8 @@ std::string release_handler::explain(const std::string& group) const {
 
 /// Any call that saves a release is the last use of `release`.
 void release_handler::step(const ReleaseRecord& release) {
+  if (release.removes_jobs())
+    return remove_added_jobs(release);
   if (!release.has_early_jobs())
     return send_early_jobs(release);
   if (release.has_deadline() && context_.now >= release.deadline())
@@ -288,29 +328,56 @@ void release_handler::send_late_jobs(const ReleaseRecord& release) {
       });
 }
 
-/// @param take Is called unless the release has ended meanwhile, or the job
-///        scheduler is not available.
+/// As a rollback does, it lets a running migration finish.
+void release_handler::remove_added_jobs(const ReleaseRecord& release) {
+  auto removes = watches_[release.group()].has_withdrawn_runs;
+  auto take
+    = [this, removes](ReleaseRecord own, int status, const json_value& answer) {
+        auto& its = watches_[own.group()];
+        its.has_withdrawn_runs = status == 200;
+        if (status == 409) {
+          its.next_at = context_.now + release_idle_pause;
+          its.waits_for = answer["message"].text();
+        }
+        if (status == 409 || (status == 200 && !removes))
+          return;
+        if (status != 200)
+          own.set_failure(stored_failure(
+            own.failure() + ". Its jobs stay: " + errors_in(answer)));
+        own.clear_removes_jobs();
+        table_.save(std::move(own));
+      };
+  ask(release,
+      job_site_request(
+        withdrawal_request(release, context_.table.scope.path, removes)),
+      take);
+}
+
+/// @param take Is called unless the release has ended or was cancelled
+///        meanwhile, or the job scheduler is not available.
 void release_handler::ask(const ReleaseRecord& release, http_request request,
                           answer_handler take) {
   request.principal = caller_of(release);
   watches_[release.group()].is_asking = true;
-  auto done = [this, take = std::move(take), group = release.group(),
-               number = release.number(),
-               began = release.created_at()](const http_response& response) {
-    auto& own = watches_[group];
-    own.is_asking = false;
-    own.next_at = 0;
-    const auto* latest = latest_release(table_.of(group));
-    if (latest == nullptr || latest->number() != number
-        || latest->created_at() != began || !is_open(*latest))
-      return;
-    auto parsed = parse_json(response.body);
-    auto body = parsed ? std::move(*parsed) : json_value{};
-    if (response.status < 500)
-      return take(*latest, response.status, body);
-    own.waits_for = "the job scheduler: " + body["message"].text();
-    own.next_at = context_.now + release_idle_pause;
-  };
+  auto done
+    = [this, take = std::move(take), group = release.group(),
+       number = release.number(), was_cancelled = release.was_cancelled(),
+       began = release.created_at()](const http_response& response) {
+        auto& own = watches_[group];
+        own.is_asking = false;
+        own.next_at = 0;
+        const auto* latest = latest_release(table_.of(group));
+        if (latest == nullptr || latest->number() != number
+            || latest->created_at() != began || !is_open(*latest)
+            || latest->was_cancelled() != was_cancelled)
+          return;
+        auto parsed = parse_json(response.body);
+        auto body = parsed ? std::move(*parsed) : json_value{};
+        if (response.status < 500)
+          return take(*latest, response.status, body);
+        own.waits_for = "the job scheduler: " + body["message"].text();
+        own.next_at = context_.now + release_idle_pause;
+      };
   // Jobs must not change for a release that a failover could lose.
   context_.commits.reply([this, request = std::move(request), done] {
     calls_.push_back({request, done});
@@ -327,27 +394,30 @@ void release_handler::succeed(ReleaseRecord release) {
   release.set_ended_at(context_.now);
   release.clear_failure();
   release.clear_may_recover();
+  release.clear_added();
   announce(events::release_succeeded, release);
   table_.save(std::move(release));
 }
 
 void release_handler::give_up(ReleaseRecord release, const std::string& why,
                               failure_kind kind) {
-  constexpr size_t failure_bytes = 2'000;
   const auto& list = table_.of(release.group());
   auto rolls_back = release.has_deadline() && kind != failure_kind::overtaken
+                    && kind != failure_kind::cancelled
                     && last_success(list) != nullptr;
   auto may_recover = kind == failure_kind::may_pass && !rolls_back;
   if (may_recover && release.may_recover())
     return;
   if (release.state() == ReleaseRecord::RUNNING) {
     release.set_ended_at(context_.now);
-    release.set_failure(valid_utf8(why.substr(0, failure_bytes)));
+    release.set_failure(stored_failure(why));
     announce(events::release_failed, release);
   }
   release.set_state(ReleaseRecord::FAILED);
   release.set_may_recover(may_recover);
   release.set_was_overtaken(kind == failure_kind::overtaken);
+  release.set_removes_jobs(kind == failure_kind::cancelled
+                           && !release.added().jobs().empty());
   release.clear_deadline();
   // One transaction, or a failover could lose the rollback.
   context_.commits.atomically([&] {

@@ -23,6 +23,8 @@ struct app_verdict {
 ///
 ///     RUNNING --all steps done--> SUCCEEDED <--its apps come up after all--+
 ///        +--a failure, its deadline, or a later release--> FAILED ---------+
+///        +--cancelled--> FAILED, and open until the jobs that it added are
+///        gone
 class release_handler {
 public:
   release_handler(service_context& context, deployment_handler& deployments)
@@ -44,6 +46,12 @@ public:
   /// Deploys the plan's apps, and begins its release.
   /// @returns 0 if `found` has errors afterwards.
   uint32_t roll_back(rollback_plan plan, findings& found);
+
+  /// Fails the running `release`, and carries out a plan of plan_rollback or
+  /// plan_withdrawal. Does neither if `found` has errors afterwards.
+  /// @returns the release as it is then.
+  ReleaseRecord cancel(ReleaseRecord release, const std::string& why,
+                       rollback_plan plan, findings& found);
 
   /// For files that have changed, but give the same definitions.
   void replace_source(ReleaseRecord release, std::string source) {
@@ -90,6 +98,8 @@ private:
     /// A call to the job scheduler is in flight. It may be an earlier
     /// release's, which a later one must not overtake.
     bool is_asking = false;
+    /// The waiting runs of a cancelled release's jobs have been ended.
+    bool has_withdrawn_runs = false;
     std::set<std::string> succeeded_jobs = {};
     std::string waits_for = {};
   };
@@ -100,16 +110,20 @@ private:
     lasting,
     /// Another change has come after it, which a rollback must not undo.
     overtaken,
+    /// What it has done is undone already.
+    cancelled,
   };
 
   using answer_handler
     = std::function<void(const ReleaseRecord&, int status, const json_value&)>;
 
+  void deploy_plan(rollback_plan& plan, findings& found);
   void step(const ReleaseRecord& release);
   void send_early_jobs(const ReleaseRecord& release);
   bool await_apps(const ReleaseRecord& release);
   bool await_once_jobs(const ReleaseRecord& release);
   void send_late_jobs(const ReleaseRecord& release);
+  void remove_added_jobs(const ReleaseRecord& release);
   void ask(const ReleaseRecord& release, http_request request,
            answer_handler take);
   void succeed(ReleaseRecord release);

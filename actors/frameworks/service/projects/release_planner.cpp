@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/definition_codec.hpp"
 #include "actors/frameworks/definition/definition_values.hpp"
 #include "actors/frameworks/service/codec/backup_key.hpp"
+#include "actors/frameworks/service/deployment/reversal_planner.hpp"
 #include "actors/frameworks/service/deployment/take_over.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/projects/bind_history.hpp"
@@ -268,6 +269,42 @@ rollback_plan plan_rollback(const ReleaseRecord& earlier,
   plan.change.force = true;
   take_over_cancelled(plan.change, table);
   return plan;
+}
+
+rollback_plan plan_withdrawal(const ReleaseRecord& release,
+                              const service_table& table) {
+  rollback_plan plan;
+  plan.release.set_group(release.group());
+  // Its apps would otherwise go ahead without their migrations. An older
+  // deployment is not its own, and may have apps that serve.
+  for (const auto& id : release.deployments())
+    if (auto running = table.deployments.find(id);
+        running != table.deployments.end()
+        && running->second.record.version() >= release.created_at())
+      add_reversal(plan.change, table, running->second);
+  for (const auto& id : release.added().apps())
+    if (release.apps().contains(id) && table.target_of(id) != nullptr)
+      plan.change.services[id] = withdrawn_spec(table, id);
+  for (const auto& id : release.added().rules())
+    if (release.rules().contains(id))
+      plan.rules[id].reset();
+  plan.change.force = true;
+  take_over_cancelled(plan.change, table);
+  return plan;
+}
+
+json_value withdrawal_request(const ReleaseRecord& release,
+                              const std::string& tenant, bool removes) {
+  const auto& ids = release.added().jobs();
+  json_array objects;
+  if (removes)
+    objects = to_json_array(ids, [](const std::string& id) {
+      return json_object{{"kind", "job"}, {"id", id}, {"delete", true}};
+    });
+  return json_object{{"tenant", tenant},
+                     {"objects", std::move(objects)},
+                     {"once", to_json_array(ids)},
+                     {"succeeded", true}};
 }
 
 } // namespace agora::service

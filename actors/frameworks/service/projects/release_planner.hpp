@@ -58,4 +58,15 @@ rollback_plan plan_rollback(const ReleaseRecord& earlier,
                             const release_list& list,
                             const service_table& table, findings& found);
 
+/// For a cancelled release whose project has no success to return to. The apps
+/// and rules that it has added go, and its unfinished deployments are rolled
+/// back. The plan's release has only its group.
+rollback_plan plan_withdrawal(const ReleaseRecord& release,
+                              const service_table& table);
+
+/// The body of POST /agora/job-site that ends the waiting runs of the jobs that
+/// it has added, or with `removes` the one that removes those jobs afterwards.
+json_value withdrawal_request(const ReleaseRecord& release,
+                              const std::string& tenant, bool removes);
+
 } // namespace agora::service

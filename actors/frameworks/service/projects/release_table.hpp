@@ -22,7 +22,8 @@ const ReleaseRecord* last_success(const release_list& list);
 
 /// Whether the scheduler still works on it.
 inline bool is_open(const ReleaseRecord& release) {
-  return release.state() == ReleaseRecord::RUNNING || release.may_recover();
+  return release.state() == ReleaseRecord::RUNNING || release.may_recover()
+         || release.removes_jobs();
 }
 
 /// The stored releases of all projects.

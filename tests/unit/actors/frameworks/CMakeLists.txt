@@ -41,6 +41,10 @@ target_compile_definitions(actors_service_test PRIVATE
   AGORA_RELEASE_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/releases"
   AGORA_SERVICE_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/service/scenarios")
 
+agora_test(actors_release_test
+  SOURCES service/release_test.cpp
+  DEPENDS agora::actors_frameworks_service_api)
+
 agora_test(actors_service_network_test
   SOURCES service/cluster_network_test.cpp service/primary_test.cpp
   DEPENDS agora::actors_frameworks_service_api)

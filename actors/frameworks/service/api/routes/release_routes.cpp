@@ -30,17 +30,53 @@ const ReleaseRecord* find_release(const api_call& call,
                                                              : nullptr;
 }
 
+std::string stored_caller(session::Principal who) {
+  who.clear_nonce();
+  return who.SerializeAsString();
+}
+
 /// The job scheduler holds a release to the rights of whoever asked for it.
 void sign_release(ReleaseRecord& release, const api_call& call) {
   const auto& who = call.request.principal;
-  if (!who)
-    return;
-  auto kept = *who;
-  kept.clear_nonce();
-  if (!release.has_caller())
-    release.set_caller(kept.SerializeAsString());
+  if (who && !release.has_caller())
+    release.set_caller(stored_caller(*who));
   if (is_authenticated(who))
     release.set_author(who->name());
+}
+
+/// The rollback that a user asks for.
+rollback_plan plan_return(api_call& call, const ReleaseRecord& to) {
+  auto plan = plan_rollback(to, releases_in(call), call.table(), call.found);
+  plan.release.set_source(to.source());
+  plan.release.set_asked_at(call.now());
+  sign_release(plan.release, call);
+  return plan;
+}
+
+/// Whether `plan` would be accepted; else `call.found` has the errors.
+bool try_plan(api_call& call, rollback_plan plan) {
+  plan.change.dry_run = true;
+  call.commands.deploy(std::move(plan.change), call.found);
+  return call.found.errors.empty();
+}
+
+/// Call it before the request's objects are deployed.
+void note_additions(ReleaseRecord& release, const ReleaseRecord& before,
+                    const api_call& call) {
+  auto& added = *release.mutable_added();
+  for (const auto& object : call.body["objects"].items()) {
+    const auto& kind = object["kind"].text();
+    const auto& id = object["id"].text();
+    if (kind == "rule" && !call.table().rules.contains(id))
+      added.add_rules(id);
+    else if (kind == "app" && call.table().target_of(id) == nullptr)
+      added.add_apps(id);
+  }
+  for (const auto& entry : release.jobs())
+    if (!before.jobs().contains(entry.first))
+      added.add_jobs(entry.first);
+  // A Protobuf map has no order.
+  std::sort(added.mutable_jobs()->begin(), added.mutable_jobs()->end());
 }
 
 void read_released_jobs(ReleaseRecord& release, const json_value& list,
@@ -218,24 +254,55 @@ http_response roll_back_project(api_call& call) {
     return message_response(
       409, to == nullptr ? "No earlier release has succeeded"
                          : "Release " + number + " has not succeeded");
-  auto plan = plan_rollback(*to, list, call.table(), call.found);
+  auto plan = plan_return(call, *to);
   if (auto denied
       = check_project_rollback(project_of(call), call.table(), plan))
     return access_response(denied);
-  if (call.dry_run()) {
-    plan.change.dry_run = true;
-    call.commands.deploy(std::move(plan.change), call.found);
-    return call.found.errors.empty()
+  if (call.dry_run())
+    return try_plan(call, std::move(plan))
              ? json_response(release_details(call.view, *to))
              : call.invalid();
-  }
-  plan.release.set_source(to->source());
-  plan.release.set_asked_at(call.now());
-  sign_release(plan.release, call);
   auto begun = call.commands.releases().roll_back(std::move(plan), call.found);
   return begun == 0 ? call.invalid()
                     : json_response(
                       release_summary(call.view, releases_in(call).at(begun)));
+}
+
+http_response cancel_release(api_call& call) {
+  const auto& list = releases_in(call);
+  const auto* running = latest_release(list);
+  if (running == nullptr || running->state() != ReleaseRecord::RUNNING)
+    return message_response(409, "No release is running");
+  auto name = "Release " + std::to_string(running->number());
+  if (auto number = call.parameter("number");
+      !number.empty() && find_release(call, number) != running)
+    return message_response(409, name + " is running, and not the named one");
+  if (running->has_restores())
+    return message_response(409, name
+                                   + " is a rollback, which cannot be "
+                                     "cancelled; a later release replaces it");
+  const auto* success = last_success(list);
+  auto plan = success != nullptr ? plan_return(call, *success)
+                                 : plan_withdrawal(*running, call.table());
+  if (auto denied
+      = check_project_rollback(project_of(call), call.table(), plan))
+    return access_response(denied);
+  if (call.dry_run())
+    return try_plan(call, std::move(plan))
+             ? json_response(release_summary(call.view, *running))
+             : call.invalid();
+  const auto& who = call.request.principal;
+  auto release = *running;
+  // A project's token must not remove jobs with an administrator's rights.
+  if (success == nullptr && project_of(call))
+    release.set_caller(stored_caller(*who));
+  release = call.commands.releases().cancel(
+    std::move(release),
+    "it was cancelled" + (is_authenticated(who) ? " by " + who->name() : ""),
+    std::move(plan), call.found);
+  return call.found.errors.empty()
+           ? json_response(release_summary(call.view, release))
+           : call.invalid();
 }
 
 http_response forget_project(api_call& call) {
@@ -283,13 +350,16 @@ http_response release_site(api_call& call,
                + (latest != nullptr ? latest->ByteSizeLong() : 0);
   if (auto full = call.table().budget().check_reserve({0, bytes}))
     return message_response(507, text_of(full));
+  auto adopts = !asked["isUnchanged"].is_true() && is_unreleased(before, list);
+  if (!adopts && last_success(list) == nullptr)
+    note_additions(release, before, call);
   http_response response;
   call.commands.atomically([&] {
     response = apply(bytes);
     auto body = parse_json(response.body);
     if (response.status != 200 || !body)
       return;
-    if (!asked["isUnchanged"].is_true() && is_unreleased(before, list))
+    if (adopts)
       releases.adopt(std::move(before));
     body->set("release", releases.begin(std::move(release)));
     response.body = to_json(*body);

@@ -10,6 +10,7 @@ http_response list_projects(api_call& call);
 http_response list_releases(api_call& call);
 http_response get_release(api_call& call);
 http_response roll_back_project(api_call& call);
+http_response cancel_release(api_call& call);
 http_response forget_project(api_call& call);
 
 // A project's settings: settings_routes.cpp.

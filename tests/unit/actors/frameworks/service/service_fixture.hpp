@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/model/instance_id.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
 #include "runtime/resources/attributes.hpp"
+#include "runtime/security/project_access.hpp"
 #include "tests/support/recorded_reply.hpp"
 
 #include <gmock/gmock.h>
@@ -259,7 +260,8 @@ private:
 
     std::vector<kit::api_route> routes() override {
       auto all = service_api::routes();
-      for (auto& route : all)
+      for (auto& route : all) {
+        auto is_for_projects = serves_projects(route.handler.run);
         route.handler.run
           = [this, run = route.handler.run](const kit::api_call& call) {
               auto done = run(call);
@@ -267,6 +269,9 @@ private:
                 done.defer = nullptr;
               return done;
             };
+        if (is_for_projects)
+          route.handler.run = for_projects(std::move(route.handler.run));
+      }
       return all;
     }
 

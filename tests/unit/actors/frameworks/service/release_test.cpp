@@ -1,0 +1,184 @@
+// SPDX-FileCopyrightText: The Agora authors
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/words.hpp"
+#include "tests/unit/actors/frameworks/service/resident_fixture.hpp"
+
+namespace agora::service {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+/// Releases the project "shop", and plays its job scheduler.
+class ProjectReleaseTest : public ResidentTest {
+protected:
+  static std::string app(const std::string& name, const std::string& command,
+                         const std::string& more = {},
+                         const std::string& labels = {}) {
+    return "{'kind':'app','id':'/shop/" + name + "','fields':{" + more
+           + "'cmd':'" + command + "','labels':{" + labels
+           + "'compose.project':'shop'}}}";
+  }
+
+  static std::string job(const std::string& name) {
+    return "{'id':'/shop/" + name + "','fields':{'cmd':'x','once':true}}";
+  }
+
+  answer try_release(const std::vector<std::string>& objects,
+                     const std::string& more = {}) {
+    auto all = get("/agora/projects/shop/releases")["releases"].items();
+    return request("POST", "/agora/site?force=true",
+                   "{'tenant':'','objects':[" + join_words(objects, ",")
+                     + "],'release':{" + more + "'project':'shop','after':"
+                     + (all.empty() ? "0" : to_json(all[0]["number"])) + "}}");
+  }
+
+  void release(const std::vector<std::string>& objects,
+               const std::string& more = {}) {
+    auto got = try_release(objects, more);
+    EXPECT_EQ(got.status, 200) << got.raw.body;
+  }
+
+  /// Until the scheduler asks nothing more. One-time jobs never finish.
+  void play_jobs() {
+    for (auto calls = machine->take_companion_calls(); !calls.empty();
+         calls = machine->take_companion_calls()) {
+      for (const auto& call : calls)
+        call.done({call.request.target.starts_with("/agora/job-site")
+                     ? change_jobs(*parse_json(call.request.body))
+                     : 200,
+                   {},
+                   "{}"});
+      pass(0);
+    }
+  }
+
+  int change_jobs(const json_value& body) {
+    for (const auto& object : body["objects"].items())
+      if (!object["delete"].is_true())
+        jobs.insert(object["id"].text());
+      else if (is_migrating)
+        return 409;
+      else
+        jobs.erase(object["id"].text());
+    return 200;
+  }
+
+  void finish() {
+    for (int i = 0; i < 3; ++i) {
+      play_jobs();
+      converge();
+      pass(1000);
+    }
+  }
+
+  answer cancel(const std::string& query = {},
+                const http_fields& headers = {}) {
+    return request("POST", "/agora/projects/shop/cancel" + query, {}, headers);
+  }
+
+  http_response cancel_as(const std::string& project) {
+    auto who = std::make_shared<session::Principal>();
+    who->set_name("ci");
+    who->set_level(session::Principal::OPERATOR);
+    who->set_project(project);
+    return send({"POST", "/agora/projects/shop/cancel", {}, {}, "peer", who})
+      ->response;
+  }
+
+  /// Oldest first.
+  std::vector<std::string> states() {
+    std::vector<std::string> all;
+    const auto list = get("/agora/projects/shop/releases");
+    for (const auto& entry : list["releases"].items())
+      all.insert(all.begin(), entry["state"].text());
+    return all;
+  }
+
+  /// What a project's token may deploy.
+  const std::string confined = with_image + ",";
+  std::set<std::string> jobs;
+  bool is_migrating = false;
+};
+
+TEST_F(ProjectReleaseTest, OnlyTheNamedRunningReleaseIsCancelledAndOnlyOnce) {
+  EXPECT_EQ(cancel().status, 409);
+  release({app("web", "1")});
+  finish();
+  EXPECT_EQ(cancel().status, 409);
+  release({app("web", "2")}, "'jobs':[" + job("m") + "],");
+  finish();
+  for (const auto* query : {"?number=1", "?number=3", "?number=x"})
+    EXPECT_EQ(cancel(query).status, 409) << query;
+  EXPECT_EQ(cancel_as("/blog").status, 403);
+  EXPECT_EQ(cancel("?dryRun=true").body["state"].text(), "RUNNING");
+  const http_fields key{{"Idempotency-Key", "k"}};
+  auto first = cancel({}, key);
+  EXPECT_EQ(first.body["number"].number(), 2);
+  EXPECT_THAT(cancel().raw.body, HasSubstr("is a rollback"));
+  release({app("web", "4")});
+  fail_over();
+  EXPECT_EQ(cancel({}, key).raw.body, first.raw.body);
+  EXPECT_EQ(states().back(), "RUNNING");
+  EXPECT_EQ(cancel("?number=4").status, 200);
+}
+
+TEST_F(ProjectReleaseTest, CancellingAFirstReleaseRemovesWhatItHasAdded) {
+  put("/shop/other", "'cmd':'other'");
+  const std::vector<std::string> objects{
+    app("web", "1"),
+    "{'kind':'rule','id':'/shop/web','fields':{'acl':'path_beg /shop'}}"};
+  // The repeat takes the place of the first.
+  for (int i = 0; i < 2; ++i)
+    release(objects, "'jobs':[" + job("m") + "],");
+  finish();
+  EXPECT_EQ(count_by(command_of), (counts{{"1", 1}, {"other", 1}}));
+  is_migrating = true;
+  EXPECT_TRUE(cancel().body["rolledBackBy"].is_null());
+  finish();
+  EXPECT_EQ(count_by(command_of), (counts{{"other", 1}}));
+  EXPECT_FALSE(stored.contains("rule/shop/web"));
+  EXPECT_THAT(jobs, ElementsAre("/shop/m"));
+  fail_over();
+  is_migrating = false;
+  finish();
+  EXPECT_THAT(jobs, IsEmpty());
+  EXPECT_THAT(states(), ElementsAre("FAILED"));
+  EXPECT_TRUE(get("/agora/projects/shop/releases/1")["waitsFor"].is_null());
+}
+
+TEST_F(ProjectReleaseTest, CancellingKeepsWhatAnEarlierFailureHasLeftServing) {
+  release({app("web", "1"), app("huge", "1", "'cpus':99,")},
+          "'jobs':[" + job("m") + "],");
+  finish();
+  release({app("web", "2"), app("new", "2")},
+          "'presentJobs':[" + job("m") + "],'jobs':[" + job("m") + "],");
+  EXPECT_EQ(cancel().status, 200);
+  finish();
+  EXPECT_EQ(count_by(command_of), (counts{{"1", 1}}));
+  EXPECT_THAT(jobs, ElementsAre("/shop/m"));
+}
+
+TEST_F(ProjectReleaseTest, CancellingDestroysNoData) {
+  release({app("db", "1",
+               "'container':{'volumes':[{'containerPath':'data','mode':'RW',"
+               "'persistent':{'size':10}}]},")});
+  EXPECT_EQ(offer_agent(), "RESERVE CREATE LAUNCH");
+  EXPECT_EQ(cancel().status, 200);
+  for (int i = 0; i < 2; ++i, pass(60'000))
+    EXPECT_EQ(offer_agent(), "");
+  EXPECT_THAT(tasks, IsEmpty());
+  EXPECT_EQ(to_json(get("/v2/apps/shop/db")["app"]["instances"]), "0");
+}
+
+TEST_F(ProjectReleaseTest, ATokenCancelsNothingThatItCouldNotRollBack) {
+  release({app("web", "1", confined + "'dependencies':['/other'],")});
+  finish();
+  release({app("web", "2", confined)});
+  EXPECT_THAT(cancel_as("/shop").body, HasSubstr("a dependency on /other"));
+  EXPECT_EQ(states().back(), "RUNNING");
+}
+
+} // namespace
+} // namespace agora::service
