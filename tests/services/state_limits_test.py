@@ -57,6 +57,37 @@ class StateLimitsTest(ServicesTest):
             shown = self.call(f"/v2/apps/shop/{name}?embed=agora").data
             self.assertTrue(b"x" * 70 * 1024 in shown, shown[:200])
 
+    def test_a_project_may_have_4_mib_of_definitions(self):
+        def release(letter, size=4 << 20):
+            fields = {"cmd": SLEEP, "instances": 0, "env": {"V": ""},
+                      "labels": {"compose.project": "shop"}}
+            fields["env"]["V"] = letter * (
+                size // 64 - len(json.dumps(fields, separators=",:")))
+            site = {"tenant": "", "objects": [
+                {"kind": "app", "id": f"/shop/a{number}", "fields": fields}
+                for number in range(64)]}
+            self.assertEqual(json.loads(self.call(
+                "/agora/site?dryRun=true", site).data)["errors"], [])
+            return self.call("/agora/site", {**site, "release": {
+                "project": "shop", "after": len(states())}}).status
+
+        def states():
+            return [entry["state"] for entry in self.get(
+                "/agora/projects/shop/releases")["releases"]]
+
+        def letters():
+            return [app["env"]["V"][0] for app in self.get("/v2/apps")["apps"]]
+
+        self.start(agents=0)
+        self.assertEqual(release("x", (4 << 20) + 64), 413)
+        for letter in "xy":
+            self.assertEqual(release(letter), 200)
+            eventually(lambda: states()[0] == "SUCCEEDED")
+        self.fail_over()
+        self.assertEqual(letters(), ["y"] * 64)
+        self.cluster.agora("project", "rollback", "shop", "--wait")
+        self.assertEqual(letters(), ["x"] * 64)
+
     def test_definitions_outlast_a_failover_under_a_low_value_limit(self):
         self.start(master_flags=["--framework-state-value-limit=2KiB"])
         env = {"TEXT": "".join(map(str, range(3000)))}

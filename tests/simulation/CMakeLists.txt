@@ -26,6 +26,7 @@ agora_program(service_simulation ACTORS
           services/simulated_service.cpp services/tenant_tree.cpp
           services/before_run.cpp services/drill_run.cpp
           services/project_run.cpp services/primary_run.cpp
+          services/large_project_run.cpp
           services/moves_run.cpp transfers/simulated_volumes.cpp
           services/serving/address_leases.cpp
           services/serving/app_owner.cpp
@@ -90,6 +91,8 @@ add_test(NAME service_simulation.before
   COMMAND service_simulation --profile before --seeds 1-4)
 add_test(NAME service_simulation.projects
   COMMAND service_simulation --profile projects --seeds 1-4)
+add_test(NAME service_simulation.large_projects
+  COMMAND service_simulation --profile large-projects --seeds 1)
 add_test(NAME service_simulation.moves
   COMMAND service_simulation --profile moves --seeds 1-5)
 add_test(NAME service_simulation.primary
@@ -100,7 +103,8 @@ add_test(NAME service_simulation.certificates
   COMMAND service_simulation --profile certificates --seeds 1-3)
 set_tests_properties(service_simulation.before service_simulation.moves
   service_simulation.background service_simulation.certificates
-  service_simulation.primary service_simulation.projects PROPERTIES
+  service_simulation.primary service_simulation.projects
+  service_simulation.large_projects PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME service_simulation.drill
   COMMAND service_simulation --profile drill --seeds 41-60)

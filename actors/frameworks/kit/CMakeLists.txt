@@ -4,7 +4,7 @@
 agora_library(actors/frameworks/kit ACTORS
   SOURCES api_frontend.cpp commit_queue.cpp scheduler_api.cpp api_event.cpp
           event_hub.cpp metric_json.cpp requirements.cpp task_tracker.cpp
-          receipts.cpp state_budget.cpp
+          receipts.cpp state_budget.cpp commit_journal.cpp
   DEPENDS agora::actors_scheduler agora::runtime_http_server agora::runtime_json
           agora::runtime_calendar agora::runtime_contract agora::history_proto)
 

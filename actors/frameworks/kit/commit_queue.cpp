@@ -151,9 +151,26 @@ void commit_queue::append(const std::function<void()>& more) {
   atomic_ = is_nested;
 }
 
+/// Its effects stay behind, and so wait for all of the journal's transactions.
+void commit_queue::journal_oldest() {
+  auto change = journal_change(std::exchange(commits_.front().writes, {}),
+                               budget_.value_bytes_limit());
+  auto notes = std::exchange(commits_.front().notes, {});
+  auto put_first = [this](std::deque<state_writes>& steps) {
+    for (; !steps.empty(); steps.pop_back())
+      commits_.emplace_front().writes = std::move(steps.back());
+  };
+  put_first(change.finishing);
+  auto deciding = change.storing.size() - 1;
+  put_first(change.storing);
+  commits_[deciding].notes = std::move(notes);
+}
+
 std::optional<commit> commit_queue::take() {
   if (commits_.empty())
     return std::nullopt;
+  if (!fits_transaction(commits_.front().writes))
+    journal_oldest();
   auto oldest = std::move(commits_.front());
   commits_.pop_front();
   bytes_ -= oldest.bytes;

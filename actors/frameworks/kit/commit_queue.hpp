@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/frameworks/kit/commit_journal.hpp"
 #include "actors/frameworks/kit/state_budget.hpp"
 
 #include "agora/v1/scheduler/scheduler.pb.h"
@@ -63,8 +64,7 @@ struct history_note {
 
 /// One transaction, and what may happen only once it is durable.
 struct commit {
-  /// By key; no value erases it.
-  std::map<std::string, std::optional<std::string>> writes;
+  state_writes writes;
   std::vector<v1::scheduler::Call> calls;
   std::vector<api_event> events;
   std::vector<std::function<void()>> replies;
@@ -112,7 +112,8 @@ public:
     requester_ = std::move(name);
   }
 
-  /// Puts all writes of `change` into one transaction.
+  /// Puts all writes of `change` into one transaction, or into a journal if
+  /// they are too many for that. See state_budget::change_limit.
   void atomically(const std::function<void()>& change);
 
   /// Puts the writes of `more` into the transaction of the last write.
@@ -138,6 +139,7 @@ public:
 private:
   commit& open(size_t bytes);
   void put(std::string key, std::optional<std::string> value);
+  void journal_oldest();
   void write_parts(const std::string& key, std::string_view rest);
 
   std::deque<commit> commits_;

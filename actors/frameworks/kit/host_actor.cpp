@@ -49,6 +49,8 @@ struct scheduler_state {
   std::unique_ptr<companion_runner> companion;
   std::optional<api_frontend> frontend;
   size_t loaded_keys = 0;
+  /// While loading: what an earlier scheduler has left under journal_prefix.
+  std::map<std::string, std::string> journal;
   enum class phase : uint8_t { waiting, loading, active } at = phase::waiting;
   std::vector<Event> early_updates;
   std::optional<commit> in_flight;
@@ -189,12 +191,56 @@ void activate(scheduler_ptr self) {
   request_flush(self);
 }
 
+void load_state(scheduler_ptr self, std::string after);
+
+void write_then_load(scheduler_ptr self,
+                     const std::shared_ptr<std::deque<state_writes>>& steps) {
+  if (steps->empty())
+    return load_state(self, {});
+  commit step;
+  step.writes = std::move(steps->front());
+  steps->pop_front();
+  self
+    ->request(transactions_of(self->state.driver), caf::infinite,
+              take_writes(step))
+    .then(
+      [self, steps](uint64_t) {
+        write_then_load(self, steps);
+      },
+      [self](caf::error& reason) {
+        self->quit(std::move(reason));
+      });
+}
+
+/// A journal's keys come first, so the machine has loaded nothing yet.
+void load_journal(scheduler_ptr self, state_list& page) {
+  auto& journal = self->state.journal;
+  auto may_go_on = page.next.has_value();
+  for (auto& stored : page.values)
+    if (stored.key.starts_with(journal_prefix))
+      journal[stored.key] = std::move(stored.value);
+    else
+      may_go_on = false;
+  if (may_go_on)
+    return load_state(self, page.next.value_or(""));
+  logfmt::info("finishing a journal keys={}", journal.size());
+  auto steps = finish_journal(std::exchange(journal, {}));
+  if (!steps)
+    return self->quit(std::move(steps.error()));
+  write_then_load(
+    self, std::make_shared<std::deque<state_writes>>(std::move(*steps)));
+}
+
 void load_state(scheduler_ptr self, std::string after) {
   self
     ->request(self->state.driver, caf::infinite,
               list_state{{}, std::move(after), 0, true, state_timeout})
     .then(
       [self](state_list& page) {
+        if (!self->state.journal.empty()
+            || (!page.values.empty()
+                && page.values.front().key.starts_with(journal_prefix)))
+          return load_journal(self, page);
         const auto& companion = self->state.companion;
         auto& machine = *self->state.machine;
         for (auto& stored : page.values) {

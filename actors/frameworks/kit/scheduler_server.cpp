@@ -30,8 +30,14 @@ serve_scheduler(caf::actor_system& system, node_control& control,
   options.host_names = {host.driver.info.hostname()};
   options.guard = host.node.guard;
   options.login_prefix = open_prefix;
-  if (memory)
+  if (memory) {
     options.total_body_bytes = std::min(options.total_body_bytes, *memory / 2);
+    host.make = [make = host.make, bytes = *memory](uint64_t seed) {
+      auto made = make(seed);
+      made.machine->commits().budget().set_memory(bytes);
+      return made;
+    };
+  }
   auto managed = std::move(framework.driver.managed);
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);

@@ -24,6 +24,13 @@ state_size state_budget::limit() const {
           std::min(masters_limit_.bytes, own_limit_.bytes)};
 }
 
+size_t state_budget::change_limit() const {
+  // Measured: a release of many small variables takes about 8 at its peak.
+  constexpr size_t memory_per_byte = 16;
+  return std::clamp(std::min(limit().bytes / 10, memory_ / memory_per_byte),
+                    atomic_change_limit.bytes, journaled_change_limit);
+}
+
 void state_budget::count(const std::string& key,
                          std::optional<size_t> value_bytes) {
   auto entry = sizes_.try_emplace(key).first;

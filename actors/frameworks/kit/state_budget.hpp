@@ -17,9 +17,12 @@ struct state_size {
   size_t bytes = 0;
 };
 
-/// The most that one atomic change may write. A master takes 50,000 writes and
-/// 6 MiB in a transaction, which may begin with other writes.
+/// The most that one atomic change may write without a journal. A master takes
+/// 50,000 writes and 6 MiB in a transaction, which may begin with other writes.
 inline constexpr state_size atomic_change_limit{45'000, size_t{5632} << 10};
+
+/// The bytes that it may write with one; see commit_journal.hpp.
+inline constexpr size_t journaled_change_limit = size_t{48} << 20;
 
 /// Counts a scheduler's state against the masters' limits. A write that they
 /// refuse ends the scheduler, so it refuses requests long before:
@@ -39,6 +42,15 @@ public:
 
   /// The lower of the two.
   state_size limit() const;
+
+  /// For a scheduler that is killed if it takes more memory.
+  void set_memory(size_t bytes) {
+    memory_ = bytes;
+  }
+
+  /// The bytes of the largest atomic change. Its journal fits into the last
+  /// tenth of the state, and its copies into the scheduler's memory.
+  size_t change_limit() const;
 
   /// The most that the masters store under one key.
   size_t value_bytes_limit() const {
@@ -75,6 +87,7 @@ private:
   size_t value_bytes_limit_ = size_t{256} << 10;
   state_size masters_limit_{1'000'000, size_t{512} << 20};
   state_size own_limit_{SIZE_MAX, SIZE_MAX};
+  size_t memory_ = SIZE_MAX;
   /// By key: the bytes of it and its value.
   std::unordered_map<std::string, size_t> sizes_;
   size_t bytes_ = 0;

@@ -12,6 +12,7 @@
 #include "tests/simulation/services/await.hpp"
 #include "tests/simulation/services/before_run.hpp"
 #include "tests/simulation/services/drill_run.hpp"
+#include "tests/simulation/services/large_project_run.hpp"
 #include "tests/simulation/services/moves_run.hpp"
 #include "tests/simulation/services/primary_run.hpp"
 #include "tests/simulation/services/project_run.hpp"
@@ -126,6 +127,8 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
     return run_before(order);
   if (order.profile == "projects")
     return run_projects(order);
+  if (order.profile == "large-projects")
+    return run_large_projects(order);
   if (order.profile == "drill")
     return run_drill(order);
   if (order.profile == "moves")
@@ -212,7 +215,7 @@ int main(int argc, char** argv) {
     "Runs the service framework on virtual time, with faults, and checks it.",
     {"calm", "faults", "chaos", "tenants", "before", "projects", "serving",
      "networks", "releases", "drill", "moves", "primary", "background",
-     "certificates"},
+     "certificates", "large-projects"},
     agora::simulation::run_services}
     .execute(argc, argv);
 }

@@ -5,6 +5,7 @@
 #include "actors/frameworks/definition/api/scheduler_totals.hpp"
 #include "actors/frameworks/definition/cluster_keys.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/contract/project_definitions.hpp"
 
 #include <algorithm>
 
@@ -77,6 +78,8 @@ public:
   }
 
   size_t bytes = 0;
+  /// The part of them that is for projects' apps and releases.
+  size_t project_bytes = 0;
   size_t writes = 0;
   /// Of the changed groups, before and after.
   size_t group_bytes = 0;
@@ -139,6 +142,26 @@ size_t unwritten_records(const service_change& change,
   return records;
 }
 
+bool is_of_project(const Spec* spec) {
+  return spec != nullptr && spec->app().labels().contains(project_member_label);
+}
+
+/// A release cannot be split, so only a project's change may need a journal.
+void check_change_size(const change_estimate& estimate,
+                       const kit::state_budget& budget, findings& found) {
+  auto bytes = estimate.bytes + 2 * estimate.group_bytes;
+  found.require(bytes - estimate.project_bytes <= kit::atomic_change_limit.bytes
+                  && estimate.writes <= kit::atomic_change_limit.keys
+                  && estimate.group_bytes <= group_change_bytes_limit,
+                "/", "the change is too large for one request; split it");
+  if (!found.errors.empty() || bytes <= kit::atomic_change_limit.bytes)
+    return;
+  if (bytes > budget.change_limit())
+    found.require(false, "/", project_too_large_text(budget));
+  else if (auto full = budget.check_reserve({estimate.writes, bytes}))
+    found.require(false, "/", text_of(full));
+}
+
 /// An accepted change must be able to launch all its instances.
 status check_state_room(const service_change& change,
                         const service_table& table,
@@ -155,6 +178,24 @@ status check_state_room(const service_change& change,
 }
 
 } // namespace
+
+size_t project_bytes_in(const kit::state_budget& budget) {
+  // A release writes the old and the new definitions of each app twice, and
+  // up to three records of releases. The rest is for the keys' defaults.
+  constexpr auto copies = kit::journaled_change_limit / project_bytes_limit;
+  static_assert(copies >= 12);
+  return budget.change_limit() / copies;
+}
+
+std::string project_too_large_text(const kit::state_budget& budget) {
+  auto bytes = project_bytes_in(budget);
+  return "a project's definitions may have " + std::to_string(bytes >> 10)
+         + " KiB"
+         + (bytes < project_bytes_limit
+              ? " here; raise `agora tenant update --scheduler-mem`, or the "
+                "masters' keyed-framework-state-limit"
+              : "");
+}
 
 size_t instances_that_fit(const service_table& table, size_t wanted) {
   auto used = std::min(table.total().instances, all_instances_limit);
@@ -174,12 +215,15 @@ void check_change_limits(const service_change& change,
   auto grows = false;
   auto adds_work = false;
   auto adds_dependencies = false;
-  estimate.bytes = change.release_bytes.value_or(0);
+  estimate.bytes = estimate.project_bytes = change.release_bytes.value_or(0);
   for (const auto& [id, spec] : change.services) {
     found.require(!spec || spec->ByteSizeLong() <= spec_bytes_limit, "/",
                   "the definition of '" + id + "' is larger than 100 KiB");
+    auto earlier_bytes = estimate.bytes;
     estimate.add_service(id, spec ? &*spec : nullptr);
     estimate.bytes += spec && change.release_bytes ? spec->ByteSizeLong() : 0;
+    if (is_of_project(spec ? &*spec : table.target_of(id)))
+      estimate.project_bytes += estimate.bytes - earlier_bytes;
     grows = grows || spec;
     adds_work = adds_work || (spec && !is_retreat(*spec, table.find(id)));
     if (spec && !spec->app().has_failover())
@@ -192,11 +236,7 @@ void check_change_limits(const service_change& change,
     adds_dependencies
       = adds_dependencies || (dependencies && !dependencies->empty());
   }
-  found.require(estimate.bytes + 2 * estimate.group_bytes
-                    <= kit::atomic_change_limit.bytes
-                  && estimate.writes <= kit::atomic_change_limit.keys
-                  && estimate.group_bytes <= group_change_bytes_limit,
-                "/", "the change is too large for one request; split it");
+  check_change_size(estimate, table.budget(), found);
   found.require(roles.size() <= roles_limit, "/role",
                 "all services together may have " + std::to_string(roles_limit)
                   + " roles");

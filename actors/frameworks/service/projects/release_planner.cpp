@@ -9,15 +9,13 @@
 #include "actors/frameworks/service/deployment/take_over.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/projects/bind_history.hpp"
+#include "runtime/contract/project_definitions.hpp"
 
 #include <algorithm>
 
 namespace agora::service {
 
 namespace {
-
-/// `up` sets it, since a project's group may hold other apps too.
-constexpr const char* member_label = "compose.project";
 
 json_value fields_of(const ReleaseRecord::Job& job) {
   auto parsed = parse_json(job.fields());
@@ -140,7 +138,7 @@ void take_apps(ReleaseRecord& release, const service_table& table,
   for (const auto& [id, service] :
        entries_below(table.services, release.group())) {
     const auto* spec = service.target();
-    if (spec == nullptr || !spec->app().labels().contains(member_label))
+    if (spec == nullptr || !spec->app().labels().contains(project_member_label))
       continue;
     (*release.mutable_apps())[id] = as_they_run && service.old_spec() != nullptr
                                       ? *service.old_spec()

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/projects/release_table.hpp"
 
+#include <algorithm>
+
 namespace agora::service {
 
 namespace {
@@ -34,7 +36,11 @@ status release_table::load(const std::string& value) {
 
 void release_table::put(ReleaseRecord record) {
   auto& stored = projects_[record.group()][record.number()];
-  bytes_ = bytes_ - stored.ByteSizeLong() + record.ByteSizeLong();
+  auto& own = project_bytes_[record.group()];
+  auto before = stored.ByteSizeLong();
+  auto after = record.ByteSizeLong();
+  bytes_ = bytes_ - before + after;
+  own = own - before + after;
   stored = std::move(record);
 }
 
@@ -50,9 +56,17 @@ void release_table::save(ReleaseRecord record) {
 void release_table::erase(const std::string& group, uint32_t number) {
   commits_.write(release_key(group, number), std::nullopt);
   auto list = projects_.find(group);
-  bytes_ -= list->second.extract(number).mapped().ByteSizeLong();
-  if (list->second.empty())
+  auto bytes = list->second.extract(number).mapped().ByteSizeLong();
+  bytes_ -= bytes;
+  project_bytes_[group] -= bytes;
+  if (list->second.empty()) {
+    project_bytes_.erase(group);
     projects_.erase(list);
+  }
+}
+
+size_t release_table::bytes_limit() const {
+  return std::max(size_t{32} << 20, 2 * commits_.budget().change_limit());
 }
 
 void release_table::erase_project(const std::string& group) {
@@ -69,12 +83,14 @@ void release_table::expire(const std::string& group) {
   for (const auto& [has_succeeded, numbers] : by_success)
     for (size_t i = 0; i + kept_of_each < numbers.size(); ++i)
       erase(group, numbers[i]);
+  // A large project must not displace the releases of all small ones.
   while (is_full()) {
     const ReleaseRecord* oldest = nullptr;
     for (const auto& [name, list] : projects_)
       for (const auto& [number, one] : list)
         if (&one != latest_release(list) && &one != last_success(list)
-            && (oldest == nullptr || one.created_at() < oldest->created_at()))
+            && (oldest == nullptr
+                || project_bytes_[name] > project_bytes_[oldest->group()]))
           oldest = &one;
     if (oldest == nullptr)
       return;

@@ -12,10 +12,6 @@ namespace agora::service {
 /// One project's releases, by number.
 using release_list = std::map<uint32_t, ReleaseRecord>;
 
-/// Of a project's present definitions and the request that changes them. `up`
-/// allows 600 KiB of old and new ones, and its request repeats the old jobs.
-inline constexpr size_t release_bytes_limit = size_t{1280} << 10;
-
 /// Null if it has none.
 const ReleaseRecord* latest_release(const release_list& list);
 const ReleaseRecord* last_success(const release_list& list);
@@ -47,9 +43,11 @@ public:
   /// Each project keeps its latest release and its last success, so only new
   /// projects must then be refused.
   bool is_full() const {
-    constexpr size_t all_bytes_limit = size_t{32} << 20;
-    return bytes_ > all_bytes_limit;
+    return bytes_ > bytes_limit();
   }
+
+  /// Of all projects' releases: 96 MiB, and at least 32 in a small scheduler.
+  size_t bytes_limit() const;
 
   /// Empty for an unknown group.
   const release_list& of(const std::string& group) const;
@@ -67,6 +65,8 @@ private:
   kit::commit_queue& commits_;
   std::map<std::string, release_list> projects_;
   size_t bytes_ = 0;
+  /// By group.
+  std::map<std::string, size_t> project_bytes_;
 };
 
 } // namespace agora::service

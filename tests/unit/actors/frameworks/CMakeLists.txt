@@ -42,7 +42,7 @@ target_compile_definitions(actors_service_test PRIVATE
   AGORA_SERVICE_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/service/scenarios")
 
 agora_test(actors_release_test
-  SOURCES service/release_test.cpp
+  SOURCES service/release_test.cpp kit/commit_journal_test.cpp
   DEPENDS agora::actors_frameworks_service_api)
 
 agora_test(actors_service_network_test

@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/release_views.hpp"
 #include "actors/frameworks/service/api/site_change.hpp"
+#include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
@@ -196,6 +197,14 @@ json_array secrets_of_releases(const release_list& list) {
   return references;
 }
 
+size_t bytes_of_fields(const json_value& objects) {
+  size_t bytes = 0;
+  for (const auto& object : objects.items())
+    if (!object["fields"].is_null())
+      bytes += to_json(object["fields"]).size();
+  return bytes;
+}
+
 /// Holds the apps of a request to the rights that read_release has chosen.
 status check_reused_source(const api_call& call, const ReleaseRecord& release) {
   if (!call.body["release"]["reusesSource"].is_true())
@@ -337,18 +346,21 @@ http_response release_site(api_call& call,
       409, "Release " + std::to_string(list.rbegin()->first)
              + " was started later than this one, and may have newer sources; "
                "to replace it, run `up` again");
-  if (before.ByteSizeLong() + call.request.body.size() > release_bytes_limit)
-    return message_response(413,
-                            "A release's request and the project's present "
-                            "definitions may have 1,280 KiB together");
   if (list.empty() && releases.table().is_full())
-    return message_response(429, "This scheduler holds 32 MiB of releases; "
-                                 "`agora down --volumes` forgets a project's");
+    return message_response(
+      429, "This scheduler holds "
+             + std::to_string(releases.table().bytes_limit() >> 20)
+             + " MiB of releases; `agora down --volumes` forgets a project's");
   // The present state may be adopted, and an open release is saved as failed.
   const auto* latest = latest_release(list);
   auto bytes = 2 * before.ByteSizeLong() + call.request.body.size()
                + (latest != nullptr ? latest->ByteSizeLong() : 0);
-  if (auto full = call.table().budget().check_reserve({0, bytes}))
+  const auto& budget = call.table().budget();
+  if (bytes > budget.change_limit()
+      || bytes_of_fields(call.body["objects"]) + bytes_of_fields(asked["jobs"])
+           > project_bytes_in(budget))
+    return message_response(413, project_too_large_text(budget));
+  if (auto full = budget.check_reserve({0, bytes}))
     return message_response(507, text_of(full));
   auto adopts = !asked["isUnchanged"].is_true() && is_unreleased(before, list);
   if (!adopts && last_success(list) == nullptr)

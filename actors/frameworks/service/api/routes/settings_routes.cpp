@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/release_routes.hpp"
+#include "actors/frameworks/service/deployment/change_limits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 
@@ -140,8 +141,9 @@ http_response set_source(api_call& call) {
     return message_response(409, "A project's token cannot replace the files "
                                  "of another's release");
   auto bytes = release->ByteSizeLong() + source.size();
-  if (bytes > release_bytes_limit)
-    return message_response(413, "A release may have 1,280 KiB");
+  if (const auto& budget = call.table().budget();
+      source.size() > project_bytes_in(budget) || bytes > budget.change_limit())
+    return message_response(413, project_too_large_text(budget));
   if (auto full = call.table().budget().check_reserve({0, bytes}))
     return message_response(507, text_of(full));
   call.commands.releases().replace_source(*release, std::move(source));

@@ -180,5 +180,19 @@ TEST_F(ProjectReleaseTest, ATokenCancelsNothingThatItCouldNotRollBack) {
   EXPECT_EQ(states().back(), "RUNNING");
 }
 
+TEST_F(ProjectReleaseTest, ASchedulerWithLittleMemoryNamesItsLowerLimit) {
+  machine->commits().budget().set_memory(size_t{96} << 20);
+  auto release_of = [&](int count) {
+    std::vector<std::string> apps;
+    for (int i = 0; i < count; ++i)
+      apps.push_back(app("a" + std::to_string(i), std::string(50'000, 'x')));
+    return try_release(apps);
+  };
+  auto refused = release_of(11);
+  EXPECT_EQ(refused.status, 413);
+  EXPECT_THAT(refused.raw.body, HasSubstr("512 KiB here"));
+  EXPECT_EQ(release_of(10).status, 200);
+}
+
 } // namespace
 } // namespace agora::service
