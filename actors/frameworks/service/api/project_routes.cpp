@@ -51,7 +51,8 @@ subject subject_of(std::string_view action) {
                 "explain_service", "get_traffic", "list_releases",
                 "get_release", "roll_back_project", "forget_project",
                 "get_console", "get_variables", "set_variables", "set_shares",
-                "get_source", "set_source", "cancel_release"}))
+                "get_source", "set_source", "cancel_release",
+                "announce_upload"}))
     return subject::service_or_group;
   // clang-format on
   if (is_among({"create_group", "update_group", "list_health"}))

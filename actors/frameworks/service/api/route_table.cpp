@@ -121,6 +121,8 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"PATCH", "agora/projects/?/shares", "set_shares", operate, {set_shares}},
   {"GET", "agora/projects/?/source", "get_source", operate, {get_source}},
   {"PUT", "agora/projects/?/source", "set_source", operate, {set_source}},
+  {"POST", "agora/projects/?/sent-files", "announce_upload",
+   operate, {announce_upload}},
   {"GET", "agora/console/+", "get_console", operate, {get_console}},
   {"GET", "agora/deployments/?", "get_deployment", view, {get_deployment}},
   {"GET", "agora/canary/+", "get_canary", view, {get_canary}},

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 namespace agora::service {
 
@@ -76,13 +77,19 @@ sent_mounts sent_mounts_of(const ReleaseRecord& release) {
 std::map<std::string, sent_mount> left_before(uint32_t number,
                                               const release_list& list) {
   std::map<std::string, sent_mount> left;
-  for (auto at = list.begin(); at != list.lower_bound(number); ++at)
+  for (auto at = list.begin(); at != list.lower_bound(number); ++at) {
     for (const auto& [volume, mounts] : sent_mounts_of(at->second))
       // A rollback that withdraws nothing leaves the volume as it was.
       if (const auto& first = mounts.front();
           !first.sent.empty()
           && (!at->second.has_restores() || !first.withdrawn.empty()))
         left[volume] = first;
+    // An upload may have failed, so the earlier stamps are withdrawn too.
+    for (const auto& upload : at->second.later_uploads())
+      if (auto mount = left.find(upload.volume()); mount != left.end())
+        mount->second.withdrawn.append(" ").append(
+          std::exchange(mount->second.sent, upload.stamp()));
+  }
   return left;
 }
 
@@ -156,6 +163,17 @@ ReleaseRecord with_withdrawn_uploads(ReleaseRecord to,
         to.mutable_apps()->at(mount.user).set_config(latest.created_at() + 1);
     }
   return to;
+}
+
+void add_later_upload(ReleaseRecord& release, const std::string& volume,
+                      const std::string& stamp) {
+  constexpr int later_uploads_limit = 1'000;
+  auto& uploads = *release.mutable_later_uploads();
+  if (uploads.size() >= later_uploads_limit)
+    uploads.erase(uploads.begin());
+  auto& upload = *uploads.Add();
+  upload.set_volume(volume);
+  upload.set_stamp(stamp);
 }
 
 const Spec* unfinished_spec(const release_table& releases,

@@ -19,6 +19,10 @@ namespace agora::service {
 ReleaseRecord with_withdrawn_uploads(ReleaseRecord to,
                                      const release_list& list);
 
+/// Notes in a project's latest release that a volume is about to get an upload.
+void add_later_upload(ReleaseRecord& release, const std::string& volume,
+                      const std::string& stamp);
+
 /// The app `id` in its project's latest release; null if that has succeeded.
 const Spec* unfinished_spec(const release_table& releases,
                             const std::string& id);

@@ -53,9 +53,8 @@ public:
   ReleaseRecord cancel(ReleaseRecord release, const std::string& why,
                        rollback_plan plan, findings& found);
 
-  /// For files that have changed, but give the same definitions.
-  void replace_source(ReleaseRecord release, std::string source) {
-    release.set_source(std::move(source));
+  /// Stores a release whose `source` or `later_uploads` have changed.
+  void amend(ReleaseRecord release) {
     table_.save(std::move(release));
   }
 

@@ -154,9 +154,12 @@ ReleaseRecord read_release(api_call& call, ReleaseRecord& before) {
   // A project's token has stored those files and jobs, and nobody has read them
   // since. They must not gain the rights of whoever changes a variable.
   if (const auto* latest = latest_release(call.view.releases.table().of(group));
-      asked["reusesSource"].is_true() && latest != nullptr
-      && agora::project_of(caller_of(*latest)))
-    release.set_caller(latest->caller());
+      asked["reusesSource"].is_true() && latest != nullptr) {
+    if (agora::project_of(caller_of(*latest)))
+      release.set_caller(latest->caller());
+    // Such a release has not looked at the volumes, so its stamps are old.
+    *release.mutable_later_uploads() = latest->later_uploads();
+  }
   sign_release(release, call);
   if (release.has_caller())
     before.set_caller(release.caller());

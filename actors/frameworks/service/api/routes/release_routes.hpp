@@ -19,6 +19,7 @@ http_response set_variables(api_call& call);
 http_response set_shares(api_call& call);
 http_response get_source(api_call& call);
 http_response set_source(api_call& call);
+http_response announce_upload(api_call& call);
 
 /// Adds an error unless `group` can have releases and settings.
 void require_project(const std::string& group, findings& found);

@@ -3,6 +3,8 @@
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/release_routes.hpp"
 #include "actors/frameworks/service/deployment/change_limits.hpp"
+#include "actors/frameworks/service/projects/bind_history.hpp"
+#include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 
@@ -146,7 +148,30 @@ http_response set_source(api_call& call) {
     return message_response(413, project_too_large_text(budget));
   if (auto full = call.table().budget().check_reserve({0, bytes}))
     return message_response(507, text_of(full));
-  call.commands.releases().replace_source(*release, std::move(source));
+  auto amended = *release;
+  amended.set_source(std::move(source));
+  call.commands.releases().amend(std::move(amended));
+  return json_response(json_object{});
+}
+
+http_response announce_upload(api_call& call) {
+  const auto body = json_object_in(call);
+  const auto& volume = body["volume"].text();
+  const auto& stamp = body["stamp"].text();
+  uint64_t number = 0;
+  if (!volume.starts_with(call.id() + "/")
+      || !is_token(volume, "._-/", setting_name_bytes)
+      || !read_decimal(stamp, number) || std::to_string(number) != stamp)
+    return message_response(400, "Send a JSON object with a volume of the "
+                                 "project, and a stamp of digits, as texts");
+  const auto* release
+    = latest_release(call.view.releases.table().of(call.id()));
+  // Without a release, there are no files to return to.
+  if (!call.dry_run() && release != nullptr) {
+    auto amended = *release;
+    add_later_upload(amended, volume, stamp);
+    call.commands.releases().amend(std::move(amended));
+  }
   return json_response(json_object{});
 }
 

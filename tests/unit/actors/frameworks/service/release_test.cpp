@@ -180,6 +180,37 @@ TEST_F(ProjectReleaseTest, ATokenCancelsNothingThatItCouldNotRollBack) {
   EXPECT_EQ(states().back(), "RUNNING");
 }
 
+TEST_F(ProjectReleaseTest, ARollbackWithdrawsAnUploadThatNoReleaseHas) {
+  auto release_bound
+    = [&](const std::string& version, const std::string& more) {
+        release(
+          {app("web", version,
+               "'instances':0,'dockerRules':{},'container':{'docker':{'image':"
+               "'web'},'volumes':[{'shared':'/shop/conf','containerPath':'/"
+               "conf','copy':'files'}]},",
+               "'compose.sent/shop/conf':'10',")},
+          more);
+        finish();
+      };
+  auto announce = [&](const std::string& volume, const std::string& stamp) {
+    return request("POST", "/agora/projects/shop/sent-files",
+                   "{'volume':'" + volume + "','stamp':'" + stamp + "'}")
+      .status;
+  };
+  release_bound("1", "");
+  EXPECT_EQ(announce("/blog/conf", "20"), 400);
+  EXPECT_EQ(announce("/shop/conf", "20 30"), 400);
+  EXPECT_EQ(announce("/shop/conf", "20"), 200);
+  EXPECT_EQ(announce("/shop/conf", "30"), 200);
+  release_bound("2", "'reusesSource':true,");
+  fail_over();
+  EXPECT_EQ(request("POST", "/agora/projects/shop/rollback").status, 200);
+  EXPECT_EQ(
+    get("/v2/apps/shop/web")["app"]["labels"]["compose.withdrawn/shop/conf"]
+      .text(),
+    "20 30");
+}
+
 TEST_F(ProjectReleaseTest, ASchedulerWithLittleMemoryNamesItsLowerLimit) {
   machine->commits().budget().set_memory(size_t{96} << 20);
   auto release_of = [&](int count) {
