@@ -163,6 +163,14 @@ private:
     return {};
   }
 
+  [[nodiscard]] bool must_stay(const agent_record& source,
+                               const resources& volume) const {
+    return std::ranges::any_of(request_.start(), [&](const auto& wanted) {
+      return wanted.targets_size() == 1 && wanted.targets(0) == source.id.text()
+             && !volumes_wanted(volume, wanted).empty();
+    });
+  }
+
   status add_drained() {
     const auto& source
       = *state_.find_agent(id_of<agent_id>(request_.drain().agent_id()));
@@ -171,9 +179,14 @@ private:
       if (!is_movable(state_, tag))
         list_.add_warnings("volume " + tag.volume()->id
                            + " stays, because its framework cannot follow it");
-      else if (!is_leaving(state_.transfers(), source, volume))
-        if (auto bad = add(source, volume, false))
-          return bad;
+      else if (is_leaving(state_.transfers(), source, volume))
+        continue;
+      else if (must_stay(source, volume))
+        list_.add_warnings(
+          "volume " + tag.volume()->id
+          + " stays, because constraints allow no other agent");
+      else if (auto bad = add(source, volume, false))
+        return bad;
     }
     if (!list_.warnings().empty() && request_.drain().drain().mark_gone())
       return fail(errc::conflict,

@@ -57,6 +57,18 @@ std::string destination_of(const target_planner& facts,
   return {};
 }
 
+/// Whether another instance of the user's app has its volumes elsewhere.
+bool has_peer_beside(const target_planner& facts, const json_value& user,
+                     const std::string& agent) {
+  return std::ranges::any_of(facts.users, [&](const json_value& peer) {
+    if (peer["id"].text() != user["id"].text()
+        || peer["role"].text() != user["role"].text())
+      return false;
+    auto place = destination_of(facts, peer);
+    return !place.empty() && place != agent;
+  });
+}
+
 /// Takes the agents out of `allowed` that the user's constraints forbid.
 status apply_constraints(const target_planner& facts, const json_value& user,
                          const place_table& places, place_table& allowed) {
@@ -168,8 +180,12 @@ status target_planner::narrow_drain(const std::string& agent,
     auto& wanted = *change.add_start() = group_of(one, true);
     if (auto bad = narrow(wanted))
       return bad;
-    // As a database with three members on three machines.
-    if (wanted.targets_size() == 1 && wanted.targets(0) == agent)
+    // One of three members on three machines stays, and waits for its agent
+    // while the others serve. An app's only instance would be down.
+    if (wanted.targets_size() == 1 && wanted.targets(0) == agent
+        && std::ranges::none_of(users, [&](const json_value& user) {
+             return is_user(user) && has_peer_beside(*this, user, agent);
+           }))
       return fail(errc::conflict,
                   "constraints allow no other agent for volume "
                     + volume_id(one)

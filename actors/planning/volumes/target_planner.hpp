@@ -35,7 +35,8 @@ struct target_planner {
   /// @param to An agent's id; empty for any.
   status narrow(wanted_transfer& wanted, const std::string& to = {}) const;
 
-  /// The same for all volumes of apps and sites on an agent.
+  /// The same for all volumes of apps and sites on an agent. That of a replica
+  /// which fits nowhere else gets only this agent as its target, and so stays.
   status narrow_drain(const std::string& agent,
                       volume::SetTransfer& change) const;
 

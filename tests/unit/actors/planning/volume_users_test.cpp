@@ -79,6 +79,24 @@ TEST_F(VolumeUsersTest, UniqueCountsAPeerWhereItIsMovingTo) {
   EXPECT_THAT(drain().start(0).targets(), ElementsAre("a", "b"));
 }
 
+TEST_F(VolumeUsersTest, ADrainLeavesAMemberThatFitsNowhereElse) {
+  for (const std::string agent : {"a", "b", "c"}) {
+    add_volume("/" + agent, agent);
+    add_user("'placement':{'constraints':[{'field':'hostname','kind':'UNIQUE'}]"
+             "},'volumes':['"
+             + agent + "']");
+  }
+  EXPECT_THAT(drain().start(0).targets(), ElementsAre("a"));
+}
+
+TEST_F(VolumeUsersTest, ADrainRefusesToLeaveAnAppsOnlyInstance) {
+  add_volume("/1", "a");
+  add_user("'placement':{'constraints':[{'field':'hostname','kind':'IS',"
+           "'value':'a'}]},'volumes':['1']");
+  volume::SetTransfer change;
+  EXPECT_EQ(code_of(planner.narrow_drain("a", change)), errc::conflict);
+}
+
 TEST_F(VolumeUsersTest, AMoveMeetsTheConstraintsOfAJob) {
   add_volume("/1", "a");
   add_user("'placement':{'constraints':[{'field':'hostname','kind':'IS',"

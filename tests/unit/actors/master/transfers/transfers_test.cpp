@@ -338,6 +338,19 @@ TEST_F(TransfersTest, ADrainWaitsForItsMovesUnderANewLeaderToo) {
   EXPECT_EQ(record(source).state, cluster::AGENT_GONE);
 }
 
+TEST_F(TransfersTest, ADrainLeavesAVolumeWhoseOnlyTargetIsItsAgent) {
+  create("w", "cpus:1", "disk:10");
+  auto drain_with = [&](const std::string& options) {
+    return set("start {role: 'db' volumes: 'w' targets: '" + source.id
+               + "'} drain {mode: DRAINING drain {" + options
+               + "} agent_id {value: '" + source.id + "'}}");
+  };
+  EXPECT_THAT(drain_with("mark_gone: true"), HasSubstr("would be lost"));
+  ASSERT_EQ(drain_with(""), "");
+  EXPECT_EQ(bench.state().transfers().size(), 1U);
+  EXPECT_EQ(*resources_from_wire(transfer().from()), parts);
+}
+
 TEST_F(TransfersTest, AFailedDrainLetsTheStoppedTaskStartAgain) {
   drain();
   reach(Transfer::FINISHING);
