@@ -285,6 +285,11 @@ class ReleasesTest(ProjectsBase):
         eventually(lambda: self.tool(
             "--tenant", "team", "project", "list").stdout.endswith("serving\n"))
         self.assertEqual(version(), "old\n")
+        self.agora("--tenant", "team", "project", "set", "blog", "--secret",
+                   "API_KEY", stdin="x")
+        do("in_project", name="blog", label="Remove", within="API_KEY")
+        self.assertNotIn("API_KEY", self.agora(
+            "--tenant", "team", "project", "variables", "blog"))
         self.assertRegex(do("remove_project", name="blog"),
                          "(?s)app /blog/web.*variable V.*release 1")
         self.assertNotIn("blog", self.agora("--tenant", "team", "app", "list"))

@@ -122,7 +122,7 @@ export function Projects() {
 function Variables() {
   const route = projectRoute("variables");
   const live = useLive(route, () =>
-    get<{variables: Record<string, string>}>(route));
+    get<{variables: Record<string, string>, secrets?: string[]}>(route));
   const set = (name: string, value: string | null) =>
     send("PATCH", route, JSON.stringify({[name]: value}));
   return <Card title="Variables" tools={
@@ -135,9 +135,13 @@ function Variables() {
         autocomplete="off" spellcheck={false}/></Field>
       <p class="muted">The next release puts it into the Compose file.</p>
     </Action>}>
-    <Loaded live={live}>{({variables}) => <Table empty="No variables."
-      rows={Object.keys(variables).map((name) => ({name}))} columns={[
+    <Loaded live={live}>{({variables, secrets = []}) => <Table
+      empty="No variables."
+      rows={[...Object.keys(variables), ...secrets].sort()
+        .map((name) => ({name}))} columns={[
         {name: "Name", text: (row) => row.name},
+        {name: "Kind", width: 12,
+          text: ({name}) => secrets.includes(name) ? "secret" : "text"},
         {name: "", width: 14, cell: ({name}) => <Action key={name} danger
           label="Remove" title={`Remove ${name}?`}
           change={() => set(name, null)}>
