@@ -211,7 +211,7 @@ class ProjectReleasesTest(ProjectsBase):
         self.ci(*self.write("1"), "--wait")
         (self.folder / "old").mkdir()
         up = self.write("2", folder=self.folder / "old")
-        # Its git opens this after the plan is made, and before the release.
+        # Its git opens this after the files are read, and before the release.
         os.mkfifo(gate := self.folder / "gitconfig")
         older = subprocess.Popen(
             [BIN / "agora", *up], stdout=subprocess.DEVNULL, text=True,

@@ -79,8 +79,8 @@ class ProjectsBase(TwoTenantsTest):
         SHARED.chmod(0o777)
         super().setUpClass()
         layout = write_layout(cls.cluster.directory / "image")
-        registry = cls.enterClassContext(MockRegistry(layout))
-        cls.image = f"{registry.address}/busybox"
+        cls.registry = cls.enterClassContext(MockRegistry(layout))
+        cls.image = f"{cls.registry.address}/busybox"
         for role in "*", "services":
             cls.agora("policy", "set", role, "--users", "root,nobody",
                       "--host-paths", SHARED, "--privileged")

@@ -95,6 +95,8 @@ constexpr auto metric_rules = std::to_array<metric_rule>({
    "The size of those images."},
   {"master/missing_images", "", "agora_master_missing_images", nullptr,
    "Images that another master has, and this one has failed to copy."},
+  {"master/project_requests_open", "", "agora_master_project_requests_open",
+   nullptr, "Releases that this master prepares, and projects that it removes."},
   {"master/ca_expiry_secs", "", "agora_master_ca_expiry_timestamp_seconds",
    nullptr, "When the built-in CA expires."},
   {"master/key_since_secs", "", "agora_master_key_timestamp_seconds", nullptr,

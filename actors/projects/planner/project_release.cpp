@@ -69,7 +69,7 @@ void project_release::add_origin(json_value& request) const {
     .set("source", source())
     .set("reusesSource", asked.action() == ProjectRequest::RELEASE_SETTINGS)
     .set("ageSeconds", age.count())
-    .set("yields", yields_ && !project_.is_forced);
+    .set("yields", !project_.is_forced);
 }
 
 status project_release::check_fits(const site_plan& plan,
@@ -144,7 +144,6 @@ status project_release::apply(site_plan& plan, const site_objects& wanted) {
   auto seen = latest_number();
   was_overtaken_ = code_of(begun.error()) == errc::conflict && !load()
                    && latest_number() != seen;
-  yields_ |= was_overtaken_;
   return begun.error();
 }
 

@@ -59,10 +59,9 @@ private:
                                   const site_objects& wanted) const;
 
   deployed_project& project_;
-  /// When the sender has read the files.
+  /// When the sender has read the files. They must not replace a release whose
+  /// command began after that.
   std::optional<instant> read_at_;
-  /// It must not replace a release whose command began after that.
-  bool yields_ = project_.request.repeats() > 0;
   /// Null if there is none.
   json_value latest_;
   json_value secrets_;

@@ -13,6 +13,7 @@ import {Field, TenantField} from "../parts/fields";
 import {Table} from "../parts/table";
 import {Badge, Card, Heading, Loaded, Warnings} from "../parts/widgets";
 import {link, parameter} from "../route";
+import {OpenRequests} from "./project_requests";
 
 interface Release {
   project: string;
@@ -159,6 +160,15 @@ function Rollback({to}: {to: number}) {
   </Action>;
 }
 
+function Cancellation({number}: {number: number}) {
+  return <Action label="Cancel release" title={`Cancel release ${number}?`}
+    danger
+    change={() => send("POST", withQuery(projectRoute("cancel"), {number}))}>
+    <p>All apps and jobs return to the last successful release. Without one,
+      those that it has added are removed. No data changes.</p>
+  </Action>;
+}
+
 /** Its dry run, which is loaded once: each is a process on the master. */
 function RemovalList({route, setListed}: {
   route: string, setListed: (isListed: boolean) => void,
@@ -211,6 +221,8 @@ export function ProjectPage() {
     </Heading>
     <Warnings of={[latest?.failure || latest?.waitsFor || [],
       latest?.unreturnedBinds ?? []].flat()}/>
+    {operate && owner && <OpenRequests name={name} tenant={tenant}
+      services={owner.is_tenant ? undefined : owner.name}/>}
     <Loaded live={live}>{({releases, runs}) => <>
       <Card title="What runs">
         <Table rows={runs} empty="Nothing runs." columns={[
@@ -231,9 +243,11 @@ export function ProjectPage() {
           {name: "Created", width: 12, cell: (row) => ago(row.createdAt)},
           {name: "State", width: 13,
             cell: (row) => <Badge state={stateOf(row)}/>},
-          {name: "", width: 13, cell: (row) => operate
-            && row.state === "SUCCEEDED" && !(row === latest && row.serving)
-            && <Rollback key={row.number} to={row.number}/>},
+          {name: "", width: 16, cell: (row) => operate
+            && (row.state === "RUNNING" && !row.restores
+              ? <Cancellation key={row.number} number={row.number}/>
+              : row.state === "SUCCEEDED" && !(row === latest && row.serving)
+                && <Rollback key={row.number} to={row.number}/>)},
         ]}/>
       </Card>
     </>}</Loaded>

@@ -1,0 +1,162 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""The leader prepares a release. A registry that hangs holds it at one step."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+
+from cluster import BIN, INHERITED, eventually
+from projects import ProjectsBase
+
+
+class ProjectRequestsTest(ProjectsBase):
+    def begin(self, name):
+        self.name = name
+        self.token = self.create_token("--project", name, "--name", "ci")
+        self.route = f"/agora/v1/projects/{name}/requests"
+        self.folder = self.cluster.directory / name
+        (self.folder / "data").mkdir(parents=True)
+        (self.folder / "data/seed").write_bytes(b"\0seed")
+        (self.folder / "key.txt").write_text("sesame")
+        self.addCleanup(self.tool, "project", "remove", name)
+        self.addCleanup(self.registry.is_open.set)
+
+    def write(self, version, command="exec sleep 900", **keys):
+        file = self.folder / "compose.yaml"
+        file.write_text(json.dumps({
+            "name": self.name, "secrets": {"key": {"file": "key.txt"}},
+            "services": {"web": {
+                "image": f"{self.image}-{self.name}:{version}",
+                "network_mode": "none", "environment": {"V": version},
+                "stop_grace_period": "0s", "command": ["sh", "-c", command],
+                "x-agora": {"minReadySeconds": 0}, **keys}}}))
+        return file
+
+    def start(self, *command):
+        """Returns once the leader waits for the pull of the image."""
+        self.registry.is_open.clear()
+        sender = subprocess.Popen(
+            command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            text=True, env={
+                **self.cluster.environment, **INHERITED,
+                "AGORA_TOKEN": self.token,
+                "AGORA_MASTER": self.cluster.master_list})
+        self.addCleanup(sender.kill)
+        self.await_stage("INSPECTING")
+        return sender
+
+    def start_up(self, file, *flags):
+        return self.start(BIN / "agora", "up", "-f", file, *flags)
+
+    def call(self, method, path="", token=None):
+        status, body = self.http(self.master, method, self.route + path,
+                                 token or self.token)
+        return status, json.loads(body)
+
+    def await_stage(self, stage):
+        return eventually(lambda: [
+            request for request in self.call("GET")[1]["requests"][-1:]
+            if request["stage"] == stage])[0]
+
+    def traces(self):
+        """What the cluster has of the project, as the administrator sees it."""
+        return [kind for kind in ("app", "job", "secret", "volume")
+                if self.name in self.agora(kind, "list")]
+
+    def version(self):
+        return self.agora("exec", f"/{self.name}/web", "--", "sh", "-c",
+                          "echo $V").strip()
+
+    def releases(self):
+        return json.loads(self.http(
+            self.root, "GET", f"/agora/projects/{self.name}/releases",
+            self.token)[1])["releases"]
+
+    def test_a_cancelled_request_leaves_no_job_secret_or_volume(self):
+        self.begin("undone")
+        sender = self.start_up(self.write(
+            "1", secrets=["key"], volumes=["./data:/data"]))
+        self.assertEqual(self.traces(), ["job", "secret"])
+        sender.send_signal(signal.SIGSTOP)
+        self.registry.is_open.set()
+        request = self.await_stage("FILLING_VOLUMES")
+        self.assertEqual(self.traces(), ["job", "secret", "volume"])
+
+        path = "/" + request["id"]
+        events = self.call("GET", path)[1]["events"]
+        self.assertEqual(events[-1]["question"], {})
+        for token in self.victim, self.viewer, self.of_team:
+            for method in "GET", "DELETE":
+                self.assertEqual(self.call(method, path, token)[0], 403)
+        namesake = self.create_token("--tenant", "team", "--project", "undone")
+        self.assertEqual(self.call("DELETE", path, namesake)[0], 404)
+
+        self.assertIn(request["id"], self.agora("project", "cancel", "undone"))
+        eventually(lambda: not self.traces())
+        sender.send_signal(signal.SIGCONT)
+        self.assertIn("cancelled by admin", sender.communicate(timeout=100)[0])
+        self.assertEqual(sender.returncode, 1)
+        eventually(lambda: not self.traces())
+        self.assertFails("nothing to cancel", "project", "cancel", "undone")
+
+    def test_a_signal_cancels_and_a_lost_sender_does_not(self):
+        self.begin("left")
+        sender = self.start_up(self.write("1", secrets=["key"]))
+        sender.terminate()
+        self.assertEqual(sender.wait(timeout=100), -signal.SIGTERM)
+        self.assertEqual(self.traces(), [])
+
+        self.start_up(self.write("2", secrets=["key"])).kill()
+        self.registry.is_open.set()
+        eventually(lambda: self.releases() and self.releases()[0]["serving"])
+        self.assertEqual(self.version(), "2")
+        self.await_stage("ENDED")
+        self.assertEqual(self.traces(), ["app", "secret"])
+
+    def test_a_new_leader_makes_the_release_once(self):
+        self.begin("moved")
+        sender = self.start_up(self.write("1", volumes=["./data:/data"]),
+                               "--wait", "--timeout", "60s")
+        self.cluster.kill("master1")
+        self.cluster.start("master1")
+        self.registry.is_open.set()
+        said = sender.communicate(timeout=100)[0]
+        self.assertEqual(sender.returncode, 0, said)
+        self.assertEqual(self.agora("exec", "/moved/web", "--", "cat",
+                                    "/data/seed"), "\0seed")
+        self.assertEqual([release["number"] for release in self.releases()], [1])
+        self.assertEqual(self.traces(), ["app", "volume"])
+
+    def test_a_running_release_is_cancelled_by_a_return_to_the_last(self):
+        self.begin("back")
+        self.agora("up", "-f", self.write("1"), "--wait", token=self.token)
+        self.agora("up", "-f", self.write("2", healthcheck={
+            "test": "false", "start_period": "1h"}), token=self.token)
+        self.assertIn("cancelled release 2", self.agora(
+            "project", "cancel", "back", "--wait", token=self.token))
+        eventually(lambda: self.tool("exec", "/back/web", "--", "sh", "-c",
+                                     "echo $V").stdout == "1\n")
+
+    def test_an_upload_is_followed_and_cancelled_by_its_id(self):
+        self.begin("sent")
+        curl = self.start(
+            "curl", "-sS", "--cacert", self.cluster.ca_file, "--oauth2-bearer",
+            self.token, "-T", self.write("1"), "-w", "%{http_code}",
+            f"https://{self.master}/agora/v1/projects/sent?request=build0042")
+        master = self.cluster.process("master1").pid
+        children = [
+            child for task in pathlib.Path(f"/proc/{master}/task").iterdir()
+            for child in (task / "children").read_text().split()]
+        self.assertEqual(
+            [os.readlink(f"/proc/{child}/exe") for child in children],
+            [os.readlink(f"/proc/{master}/exe")])
+        self.assertEqual(self.cluster.metric("master/project_requests_open"), 1)
+        self.assertEqual(self.call("DELETE", "/build0042")[0], 200)
+        self.assertRegex(curl.communicate(timeout=100)[0],
+                         "cancelled by ci; nothing was released\n422$")
+        events = self.call("GET", "/build0042?after=1")[1]["events"]
+        self.assertEqual(events[0], {"number": 2, "stage": "INSPECTING"})
+        self.assertEqual(events[-1]["failure"]["code"], "conflict")
+        self.assertEqual(self.traces(), [])
