@@ -222,6 +222,31 @@ class CostsTest(unittest.TestCase):
         for engine in self.agora, self.docker:
             self.cost(engine, "down", "shop")
 
+    def test_settings(self):
+        project = json.loads(runners.project("small", "${RELEASE:-0}"))
+        project["services"]["web0"]["command"] = [
+            *runners.SERVER[:2],
+            f"echo $$RELEASE >/etc/version; {runners.SERVER[2]}"]
+        for engine in self.agora, self.docker:
+            self.write_project(engine, "tuned", json.dumps(project))
+            self.cost(engine, "release", "tuned")
+        for value in range(1, ROUNDS + 1):
+            for engine in self.agora, self.docker:
+                with requests(
+                        f"http://{engine.host.address}:3000/version") as failed:
+                    cost = self.cost(engine, f"change RELEASE={value}", "tuned")
+                self.assertEqual(engine.run("tuned", "http 3000/version"),
+                                 str(value))
+                self.assertFalse(failed and engine is self.agora, failed)
+                for row, figure in (
+                        ("a changed setting, s", cost.seconds),
+                        ("its failed requests", len(failed)),
+                        ("no change, s",
+                         self.cost(engine, "release", "tuned").seconds)):
+                    self.figures.add(row, engine.name, figure)
+        for engine in self.agora, self.docker:
+            self.cost(engine, "down", "tuned")
+
     def test_builds(self):
         internet.publish_image(
             self.site, "base", list(large_layer("base")), platform={

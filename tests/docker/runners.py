@@ -3,7 +3,8 @@
 """The same work with containers in the commands of each engine.
 
 Beside those of engines.py, an environment has the shell functions once IMAGE,
-start IMAGE COUNT, stop COUNT and release. `store` holds the engine's images.
+start IMAGE COUNT, stop COUNT, release and change NAME=VALUE. `store` holds the
+engine's images.
 """
 import json
 
@@ -26,6 +27,7 @@ class Agora(engines.Agora):
           agora app deploy many.yml --wait; }
         stop() { agora app destroy /many --wait; }
         release() { up; }
+        change() { agora project set ${PWD##*/} $1 --release --wait; }
         rebuild() { up; }"""
 
 
@@ -37,6 +39,7 @@ class Docker(engines.Docker):
                     --cpus 0.1 --memory 64m $1; }
         stop() { docker stop $(seq -f c%g $1); docker rm $(seq -f c%g $1); }
         release() { docker-compose up --detach --quiet-pull --wait; }
+        change() { echo $1 >.env; release; }
         # Debian 12 has no buildx, which Compose needs for BuildKit.
         rebuild() { DOCKER_BUILDKIT=0 docker-compose up --build --wait; }"""
 
