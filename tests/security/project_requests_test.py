@@ -34,8 +34,8 @@ class ProjectRequestsTest(ProjectsBase):
                 "x-agora": {"minReadySeconds": 0}, **keys}}}))
         return file
 
-    def start(self, *command):
-        """Returns once the leader waits for the pull of the image."""
+    def start(self, *command, stage="INSPECTING"):
+        """By default it returns once the leader waits for an image's pull."""
         self.registry.is_open.clear()
         sender = subprocess.Popen(
             command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -44,7 +44,7 @@ class ProjectRequestsTest(ProjectsBase):
                 "AGORA_TOKEN": self.token,
                 "AGORA_MASTER": self.cluster.master_list})
         self.addCleanup(sender.kill)
-        self.await_stage("INSPECTING")
+        self.await_stage(stage)
         return sender
 
     def start_up(self, file, *flags):
@@ -138,6 +138,56 @@ class ProjectRequestsTest(ProjectsBase):
             "project", "cancel", "back", "--wait", token=self.token))
         eventually(lambda: self.tool("exec", "/back/web", "--", "sh", "-c",
                                      "echo $V").stdout == "1\n")
+
+    def test_a_removal_that_is_repeated_finds_its_volumes(self):
+        self.begin("gone")
+        file = self.write("1", stop_grace_period="1h", volumes=["rows:/rows"],
+                          command="trap '' TERM; until [ -e /rows/go ]; "
+                          "do sleep 0.1; done")
+        file.write_text(json.dumps({**json.loads(file.read_text()),
+                                    "volumes": {"rows": {}}}))
+        self.agora("up", "-f", file, "--wait", token=self.token)
+        self.agora("exec", "/gone/web", "--", "touch", "/rows/marker-of-gone")
+        sender = self.start(BIN / "agora", "down", "-p", "gone", "--volumes",
+                            "--timeout", "60s", stage="REMOVING")
+        sender.send_signal(signal.SIGSTOP)
+        self.cluster.kill("master1")
+        self.cluster.start("master1")
+        self.cluster.await_ready()
+        next(self.cluster.directory.glob("agent1/**/marker-of-gone")).with_name(
+            "go").touch()
+        eventually(lambda: self.traces() == ["volume"])
+        sender.send_signal(signal.SIGCONT)
+        said = sender.communicate(timeout=100)[0]
+        self.assertEqual((sender.returncode, self.traces()), (0, []), said)
+
+    def test_a_large_project_is_one_release_and_keeps_its_numbers(self):
+        self.begin("vast")
+        file = self.write("1")
+        project = json.loads(file.read_text())
+        web = project["services"]["web"]
+        web["x-agora"]["env"] = {"V": "NUMBER"}
+
+        def write(count, letter):
+            project["services"] = {"web": web, **{
+                f"idle{number}": {**web, "scale": 0,
+                                  "environment": {"FILL": letter * 80_000}}
+                for number in range(count)}}
+            file.write_text(json.dumps(project).replace('"NUMBER"', "1.10"))
+            return "up", "-f", file, "--wait"
+
+        def letters():
+            apps = json.loads(self.http(self.root, "GET", "/v2/apps?id=/vast/i",
+                                        self.token)[1])["apps"]
+            return "".join(app["env"]["FILL"][0] for app in apps)
+
+        for letter in "ab":
+            self.agora(*write(48, letter), token=self.token)
+        self.assertEqual((self.version(), letters()), ("1.10", "b" * 48))
+        self.agora("project", "rollback", "vast", "--wait", token=self.token)
+        self.assertEqual(letters(), "a" * 48)
+        self.assertFails("a release holds 4 MiB", *write(54, "c"),
+                         token=self.token)
 
     def test_an_upload_is_followed_and_cancelled_by_its_id(self):
         self.begin("sent")

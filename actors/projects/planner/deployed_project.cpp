@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/projects/planner/deployed_project.hpp"
 
+#include "actors/planning/volumes/move_requests.hpp"
 #include "actors/projects/site/site_applier.hpp"
 #include "actors/projects/site/volume_objects.hpp"
+#include "runtime/contract/project_definitions.hpp"
 #include "runtime/messaging/address.hpp"
 #include "runtime/node/node_program.hpp"
 #include "runtime/resources/role_name.hpp"
@@ -27,10 +29,18 @@ deployed_project::deployed_project(site_access access, std::string id,
     cluster(std::move(access)) {
   scheduler.send = [this, own = cluster.scheduler_of(request.tenant())](
                      const scheduler_request& sent) {
-    auto answer = own.send(sent);
-    if (answer)
-      for (const auto& warning : answer->warnings)
-        events.warn({warning.text});
+    // A tenant's scheduler could page without end.
+    constexpr size_t step_bytes_limit = size_t{256} << 20;
+    constexpr size_t request_bytes = size_t{16} << 10;
+    auto answer
+      = step_bytes < step_bytes_limit
+          ? own.send(sent)
+          : fail(errc::too_large, "the scheduler's answers do not end");
+    if (!answer)
+      return answer;
+    step_bytes += request_bytes + answer->bytes;
+    for (const auto& warning : answer->warnings)
+      events.warn({warning.text});
     return answer;
   };
   cluster.scheduler_of = [this](const std::string&) {
@@ -86,7 +96,7 @@ bool deployed_project::owns(const site_object& object) const {
   if (!object.id.starts_with(group + "/"))
     return false;
   if (object.kind != "rule")
-    return object.fields["labels"][project_label].text() == name;
+    return object.fields["labels"][project_member_label].text() == name;
   // A rule has no labels, and outlives an app whose first release has failed.
   const auto* app = find("app", object.id);
   return object.fields["acl"].text() == catch_all_acl
@@ -121,8 +131,16 @@ deployed_project::live_tasks(bool with_changed_secrets) const {
 }
 
 result<site_plan> deployed_project::plan(const site_objects& wanted) {
+  size_t bytes = 0;
+  for (const auto& object : wanted)
+    bytes += object.fields.is_null() ? 0 : to_json(object.fields).size();
+  if (bytes > project_bytes_limit)
+    return fail(errc::too_large,
+                "the project's definitions have " + std::to_string(bytes >> 10)
+                  + " KiB, and a release holds 4 MiB; split the project");
+  // Only deletions are no release, and may be split.
   auto made = plan_site(wanted, listing, facts, cluster.queries(),
-                        {.force = is_forced});
+                        {.force = is_forced, .is_whole = bytes > 0});
   if (!made)
     return made;
   for (const auto& one : wanted)
@@ -155,21 +173,24 @@ Plan& deployed_project::show(const site_plan& planned) {
 }
 
 status deployed_project::change_volumes(site_plan& planned) {
+  if (planned.of_masters.empty())
+    return {};
+  // Another command may have made one during the builds.
+  auto list = planning::list_volumes(cluster.ask);
+  if (!list)
+    return list.error();
+  const auto existing = named_volumes_in(*list, facts.scope);
   for (const auto& edit : std::exchange(planned.of_masters, {})) {
     if (auto failed = cluster.change_volume(edit.requests.at(0)))
       return fail(code_of(failed), edit.object.message(text_of(failed)));
-    if (!options.volumes.contains(edit.object.id))
+    if (!existing.contains(edit.object.id))
       traces.volumes.push_back(edit.object.id);
   }
   return {};
 }
 
 status deployed_project::apply(site_plan& planned) {
-  auto failed = change_volumes(planned);
-  // No release will tell that definitions name them.
-  traces = {.has_jobs = traces.has_jobs};
-  if (!failed)
-    failed = carry_out(planned, cluster);
+  auto failed = carry_out(planned, cluster);
   if (!failed && !planned.skipped.empty())
     failed = planned.skipped.begin()->second;
   return failed ? fail(code_of(failed),

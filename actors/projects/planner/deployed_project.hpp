@@ -57,7 +57,8 @@ struct deployed_project {
   /// Creates and resizes the plan's volumes, and removes them from it.
   status change_volumes(site_plan& planned);
 
-  /// Carries out a plan without a release. See site_plan::awaited.
+  /// Carries out a plan that only deletes, or changes nothing. See
+  /// site_plan::awaited.
   status apply(site_plan& planned);
 
   /// For a job that the request must remove at its end.
@@ -90,6 +91,8 @@ struct deployed_project {
   scheduler_api scheduler;
   /// When the present step began.
   instant now = {};
+  /// What the scheduler has answered in that step.
+  size_t step_bytes = 0;
   event_writer events;
   request_traces traces;
   /// The cluster has just started, and this step's plan lacks an agent.

@@ -21,22 +21,30 @@ Event::Lines first_lines_of(const std::vector<std::string>& all) {
 
 } // namespace
 
+bool event_writer::is_news(const std::string& line) {
+  constexpr size_t told_bytes_limit = size_t{1} << 20;
+  if (told_bytes_ > told_bytes_limit || !told_.insert(line).second)
+    return false;
+  told_bytes_ += line.size();
+  return true;
+}
+
 void event_writer::warn(const std::vector<std::string>& lines) {
   std::vector<std::string> untold;
   for (const auto& line : lines)
-    if (told_.insert(line).second)
+    if (is_news(line))
       untold.push_back(line);
   if (!untold.empty())
     *add().mutable_warnings() = first_lines_of(untold);
 }
 
 void event_writer::note(const std::string& line) {
-  if (told_.insert(line).second)
+  if (is_news(line))
     add().mutable_notes()->add_lines(valid_utf8(line));
 }
 
 void event_writer::tell_progress(const std::string& line) {
-  if (told_.insert(line).second)
+  if (is_news(line))
     add().set_progress(valid_utf8(line));
 }
 

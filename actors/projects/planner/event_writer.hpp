@@ -7,11 +7,12 @@
 #include "agora/compose/requests.pb.h"
 
 #include <set>
+#include <utility>
 
 namespace agora::compose {
 
 /// What the steps of a request tell its user. A step may be repeated, so each
-/// warning, note and progress is told once.
+/// warning, note and progress is told once, up to 1 MiB in all.
 class event_writer {
 public:
   Event& add() {
@@ -32,8 +33,11 @@ public:
   }
 
 private:
+  bool is_news(const std::string& line);
+
   std::vector<Event> events_;
   std::set<std::string> told_;
+  size_t told_bytes_ = 0;
 };
 
 } // namespace agora::compose

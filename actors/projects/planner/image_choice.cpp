@@ -67,13 +67,14 @@ image_source source_of_image(const std::string& image,
 /// A service without `build` may name the image that another one builds.
 void image_choice::use_image(const image_build& build,
                              const std::string& image) {
-  for (const auto& one : site.objects)
-    if (!build.image().empty()
-        && with_default_tag(one.fields["image"].text())
-             == with_default_tag(build.image())
-        && std::ranges::count(builds, one.id.substr(1), &image_build::name)
-             == 0)
-      images[one.id] = image;
+  std::set<std::string> built;
+  for (const auto& other : builds)
+    built.insert("/" + other.name());
+  for (const auto& object : site.objects)
+    if (!build.image().empty() && !built.contains(object.id)
+        && with_default_tag(object.fields["image"].text())
+             == with_default_tag(build.image()))
+      images[object.id] = image;
   images["/" + build.name()] = image;
 }
 

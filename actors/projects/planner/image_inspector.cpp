@@ -56,8 +56,14 @@ bool image_inspector::is_busy() const {
 
 step_pause image_inspector::look() {
   constexpr std::chrono::seconds silent_time{2};
-  auto pause = step_pause::max();
+  step_pause pause{};
+  auto is_pulling = std::ranges::any_of(inspections_, [](const auto& entry) {
+    return !entry.second.run && entry.second.job.is_placed();
+  });
   for (auto& [key, pending] : inspections_) {
+    // Under a quota, it may have to wait for the room of another.
+    if (is_pulling && !pending.job.is_placed())
+      pending.began = project_.now;
     auto waited = project_.now - pending.began;
     if (!pending.run)
       pending.run = pending.job.look(
@@ -66,9 +72,9 @@ step_pause image_inspector::look() {
       continue;
     if (waited > silent_time && pending.job.is_placed())
       project_.events.tell_progress("pulling " + key.first);
-    pause = std::min(pause, pause_after(waited));
+    pause = std::max(pause, pause_after(waited));
   }
-  return is_busy() ? pause : step_pause{};
+  return pause;
 }
 
 } // namespace agora::compose

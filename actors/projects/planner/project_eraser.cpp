@@ -43,74 +43,74 @@ std::string objection_to_removal(const site_object& object,
 } // namespace
 
 project_scope project_eraser::scope() const {
-  return {.group = project.group, .tenant = project.facts.scope};
+  return {.group = project_.group, .tenant = project_.facts.scope};
 }
 
 /// `project list` shows my-shop for the project my_shop.
 void project_eraser::take_name_of_services() {
-  for (const auto& object : project.present)
-    if (const auto& name = object.fields["labels"][project_label].text();
-        scope().contains(object.id) && group_of(name) == project.group)
-      project.name = name;
+  for (const auto& object : project_.present)
+    if (const auto& name = object.fields["labels"][project_member_label].text();
+        scope().contains(object.id) && group_of(name) == project_.group)
+      project_.name = name;
 }
 
 status project_eraser::check_unused() const {
   std::vector<std::string> errors;
-  for (const auto& object : project.present)
+  for (const auto& object : project_.present)
     if (auto why = objection_to_removal(object, scope());
-        !project.owns(object) && !why.empty())
+        !project_.owns(object) && !why.empty())
       errors.push_back(object.name() + ": " + why);
-  return project.events.check(errors);
+  return project_.events.check(errors);
 }
 
 void project_eraser::choose_secrets() {
-  for (const auto& [role, name] : project.facts.secrets) {
+  for (const auto& [role, name] : project_.facts.secrets) {
     if (!scope().has_role(role) || !scope().has_secret(name))
       continue;
     auto& secret
-      = *secret_removals.requests.emplace_back().mutable_set_secret();
+      = *secret_removals_.requests.emplace_back().mutable_set_secret();
     secret.set_role(role);
     secret.set_name(name);
-    remover.also_listed.emplace_back("secret", name);
+    remover_.also_listed.emplace_back("secret", name);
   }
 }
 
 status project_eraser::choose_variables() {
-  auto stored = releases.variables();
+  auto stored = releases_.variables();
   if (!stored)
     return stored.error();
   for (const auto& variable : (*stored)["variables"].members()) {
-    unset_variables.set(variable.first, json_value{});
-    remover.also_listed.emplace_back("variable", variable.first);
+    unset_variables_.set(variable.first, json_value{});
+    remover_.also_listed.emplace_back("variable", variable.first);
   }
   for (const auto& name : (*stored)["secrets"].items()) {
-    unset_variables.set(name.text(), json_value{});
-    remover.also_listed.emplace_back("variable", name.text());
+    unset_variables_.set(name.text(), json_value{});
+    remover_.also_listed.emplace_back("variable", name.text());
   }
   // The caller may not see those projects, and they may be down for now.
   std::vector<std::string> errors;
   for (const auto& share : (*stored)["shares"].members())
     errors.push_back("other projects may use its secret " + share.first
                      + "; if none does, end that with `agora project share "
-                     + project.name + " " + share.first + "`");
-  return project.events.check(errors);
+                     + project_.name + " " + share.first + "`");
+  return project_.events.check(errors);
 }
 
 status project_eraser::choose_releases() {
-  auto all = releases.list();
+  auto all = releases_.list();
   if (!all)
     return all.error();
   std::set<std::string> mounted;
   for (const auto& summary : (*all)["releases"].items()) {
     auto release
-      = releases.get(static_cast<uint32_t>(summary["number"].number()));
+      = releases_.get(static_cast<uint32_t>(summary["number"].number()));
     if (!release)
       return release.error();
     // The newest release decides, since it may have made a volume external.
     for (const auto& [id, is_own] : (*release)["volumes"].members())
       if (mounted.insert(id).second && is_own.is_true())
-        remover.released_volumes.insert(id);
-    remover.also_listed.emplace_back("release", to_json(summary["number"]));
+        remover_.released_volumes.insert(id);
+    remover_.also_listed.emplace_back("release", to_json(summary["number"]));
   }
   return {};
 }
@@ -124,21 +124,21 @@ status project_eraser::choose() {
     return failed;
   if (auto failed = choose_releases())
     return failed;
-  remover.choose_objects();
-  remover.choose_volumes(true, std::nullopt);
-  if (remover.removals.empty() && remover.also_listed.empty())
-    return fail(errc::not_found, "there is no project " + project.name
+  remover_.choose_objects();
+  remover_.choose_volumes(true, std::nullopt);
+  if (remover_.removals.empty() && remover_.also_listed.empty())
+    return fail(errc::not_found, "there is no project " + project_.name
                                    + "; see `agora project list`");
   return {};
 }
 
 status project_eraser::erase() {
-  if (auto failed = project.cluster.change(secret_removals))
+  if (auto failed = project_.cluster.change(secret_removals_))
     return failed;
-  if (!unset_variables.members().empty())
-    if (auto failed = releases.set_variables(unset_variables))
+  if (!unset_variables_.members().empty())
+    if (auto failed = releases_.set_variables(unset_variables_))
       return failed;
-  return releases.forget();
+  return releases_.forget();
 }
 
 } // namespace agora::compose

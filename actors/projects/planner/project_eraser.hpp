@@ -11,7 +11,8 @@ namespace agora::compose {
 /// What `agora project remove` takes away beyond `down --volumes`.
 class project_eraser {
 public:
-  explicit project_eraser(project_remover& of_services) : remover(of_services) {
+  explicit project_eraser(project_remover& of_services)
+    : remover_(of_services) {
     // nop
   }
 
@@ -30,11 +31,11 @@ private:
   status choose_variables();
   status choose_releases();
 
-  project_remover& remover;
-  deployed_project& project = remover.project;
-  release_client releases{project.scheduler, project.group};
-  master_edit secret_removals;
-  json_value unset_variables = json_object{};
+  project_remover& remover_;
+  deployed_project& project_ = remover_.project;
+  release_client releases_{project_.scheduler, project_.group};
+  master_edit secret_removals_;
+  json_value unset_variables_ = json_object{};
 };
 
 } // namespace agora::compose

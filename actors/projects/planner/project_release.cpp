@@ -17,6 +17,11 @@ bool is_batch_of_jobs(const site_batch& batch) {
 
 } // namespace
 
+std::string project_release::signature() const {
+  const auto& tag = project_.request.tag();
+  return project_.request_id + (tag.empty() ? "" : "-" + tag);
+}
+
 status project_release::load() {
   const auto& asked = project_.request;
   if (!read_at_)
@@ -27,11 +32,8 @@ status project_release::load() {
   const auto& list = (*all)["releases"].items();
   latest_ = list.empty() ? json_value{} : list.front();
   for (const auto& release : list)
-    if (release["request"].text() == project_.request_id)
+    if (release["request"].text() == signature())
       number_ = static_cast<uint32_t>(release["number"].number());
-  if (number_ != 0 && asked.repeats() == 0)
-    return fail(errc::already_exists, "release " + std::to_string(number_)
-                                        + " has this request's id");
   secrets_ = (*all)["secrets"];
   was_overtaken_ = false;
   // If there is none, the search for its images says so.
@@ -65,30 +67,11 @@ void project_release::add_origin(json_value& request) const {
   if (secrets_.is_null())
     return;
   const std::chrono::duration<double> age = project_.now - *read_at_;
-  request.set("request", project_.request_id)
+  request.set("request", signature())
     .set("source", source())
     .set("reusesSource", asked.action() == ProjectRequest::RELEASE_SETTINGS)
     .set("ageSeconds", age.count())
     .set("yields", !project_.is_forced);
-}
-
-status project_release::check_fits(const site_plan& plan,
-                                   const site_objects& wanted) const {
-  // Below the scheduler's limit, which also counts the keys' defaults.
-  constexpr size_t bytes_limit = size_t{600} << 10;
-  size_t bytes = 0;
-  for (const auto& one : wanted)
-    bytes += to_json(one.fields).size();
-  for (const auto& one : project_.present)
-    bytes += project_.owns(one) ? to_json(one.fields).size() : 0;
-  if (bytes > bytes_limit
-      || plan.batches.size()
-             - std::ranges::count_if(plan.batches, is_batch_of_jobs)
-           > 1)
-    return fail(errc::too_large,
-                "the project is too large for a release, whose old and new "
-                "definitions may have 600 KiB together");
-  return {};
 }
 
 json_value project_release::request_for(const site_plan& plan,
@@ -123,14 +106,6 @@ status project_release::apply(site_plan& plan, const site_objects& wanted) {
         return failed;
     return project_.apply(plan);
   }
-  if (auto bad = is_piecemeal_ ? status{} : check_fits(plan, wanted)) {
-    if (project_.request.rolls_back())
-      return bad;
-    project_.events.warn({text_of(bad) + ", so it cannot be rolled back"});
-    is_piecemeal_ = true;
-  }
-  if (is_piecemeal_)
-    return project_.apply(plan);
   if (auto failed = project_.change_volumes(plan))
     return failed;
   auto apps = std::ranges::find_if_not(plan.batches, is_batch_of_jobs);

@@ -40,6 +40,11 @@ public:
     return static_cast<uint32_t>(latest_["number"].number());
   }
 
+  /// When that one was made; empty for none.
+  [[nodiscard]] const std::string& latest_time() const {
+    return latest_["createdAt"].text();
+  }
+
   /// The project's secrets that its releases name, the newest first. Null from
   /// a scheduler of 0.24, which keeps neither those nor sources.
   [[nodiscard]] const json_value& secrets() const {
@@ -51,12 +56,11 @@ public:
   }
 
 private:
+  [[nodiscard]] std::string signature() const;
   void add_origin(json_value& request) const;
   [[nodiscard]] json_value source() const;
   [[nodiscard]] json_value request_for(const site_plan& plan,
                                        const site_objects& wanted) const;
-  [[nodiscard]] status check_fits(const site_plan& plan,
-                                  const site_objects& wanted) const;
 
   deployed_project& project_;
   /// When the sender has read the files. They must not replace a release whose
@@ -69,8 +73,6 @@ private:
   json_value promoted_;
   uint32_t number_ = 0;
   bool was_overtaken_ = false;
-  /// A part of the plan has been applied without a release.
-  bool is_piecemeal_ = false;
 };
 
 } // namespace agora::compose

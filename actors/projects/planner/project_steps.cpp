@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/projects/planner/project_steps.hpp"
 
-#include "actors/planning/volumes/move_requests.hpp"
 #include "actors/projects/compose/translation/translation_codec.hpp"
 #include "actors/projects/planner/project_secrets.hpp"
 #include "actors/projects/site/volume_objects.hpp"
@@ -26,6 +25,7 @@ std::unique_ptr<procedure> make_procedure(site_access cluster, std::string id,
 
 step_report project_steps::advance(instant now) {
   project.now = now;
+  project.step_bytes = 0;
   project.awaits_agent = false;
   // A copy, since it replaces itself.
   auto next = step{next_}();

@@ -62,7 +62,10 @@ protected:
   next_step await_deployment(const std::string& id, instant deadline,
                              step then);
 
-  /// Whether to plan again after a pause, since the cluster has just started.
+  static constexpr step_pause agent_pause{100};
+
+  /// Whether to plan again after that pause, since the cluster has just
+  /// started.
   bool should_await_agent();
 
   /// Has `send` carry out the plan, again after each deployment that it needs,

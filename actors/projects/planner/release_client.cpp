@@ -23,8 +23,9 @@ result<json_value> release_client::roll_back(uint32_t to, bool dry_run) {
   return std::move(answer->body);
 }
 
-result<json_value> release_client::cancel() {
-  auto answer = api_.send({"POST", route_ + "/cancel", {}, true});
+result<json_value> release_client::cancel(const json_value& number) {
+  auto answer = api_.send(
+    {"POST", route_ + "/cancel?number=" + to_json(number), {}, true});
   if (!answer)
     return answer.error();
   return std::move(answer->body);

@@ -25,8 +25,8 @@ public:
   /// @param to 0 for the previous release.
   result<json_value> roll_back(uint32_t to, bool dry_run);
 
-  /// Cancels the running release. @returns errc::conflict if there is none.
-  result<json_value> cancel();
+  /// @returns errc::conflict unless that release is running.
+  result<json_value> cancel(const json_value& number);
 
   status forget();
 

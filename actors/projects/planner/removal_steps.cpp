@@ -16,14 +16,25 @@ public:
 
 private:
   step_result begin() override {
-    if (auto failed = project.load())
+    auto failed = release.load();
+    if (!failed)
+      failed = project.load();
+    if (failed)
       return failed;
-    remover_ = std::make_unique<project_remover>(project_remover{project});
+    const auto& confirmed = project.request.confirmed();
+    if (project.request.has_confirmed() && !release.latest_time().empty()
+        && release.latest_time() != confirmed.released_at())
+      return fail(errc::conflict, project.group
+                                    + " has been released again meanwhile, so "
+                                      "its removal has stopped");
+    remover_ = std::make_unique<project_remover>(project_remover{
+      project, {confirmed.volumes().begin(), confirmed.volumes().end()}});
     if (project.request.action() == ProjectRequest::REMOVE) {
       eraser_ = std::make_unique<project_eraser>(*remover_);
       auto refused = eraser_->choose();
       // An earlier leader has removed all of it.
-      if (code_of(refused) == errc::not_found && project.request.repeats() > 0)
+      if (code_of(refused) == errc::not_found
+          && project.request.has_confirmed())
         return end();
       return refused ? refused : show_plan();
     }
@@ -54,16 +65,20 @@ private:
     plan_ = std::move(*plan);
     if (project.request.dry_run())
       return end();
-    auto next = std::bind_front(&removal_steps::remove_services, this);
-    if (!project.request.asks_first()
-        || (!eraser_ && remover_->deleted.empty()))
-      return go(next);
     Question question;
-    question.set_confirm(
-      (eraser_ ? "Remove all of this from " + project.group
-               : "Delete the data of " + join_words(remover_->deleted, ", "))
-      + ", for good?");
-    return ask(std::move(question), next);
+    auto& confirm = *question.mutable_confirm();
+    const auto& volumes = remover_->deleted;
+    if (eraser_)
+      confirm.set_text("Remove all of this from " + project.group
+                       + ", for good?");
+    else if (!volumes.empty())
+      confirm.set_text("Delete the data of " + join_words(volumes, ", ")
+                       + ", for good?");
+    auto& removal = *confirm.mutable_removal();
+    removal.set_released_at(release.latest_time());
+    removal.mutable_volumes()->Add(volumes.begin(), volumes.end());
+    return ask(std::move(question),
+               std::bind_front(&removal_steps::remove_services, this));
   }
 
   step_result remove_services() {
@@ -101,9 +116,9 @@ private:
   step_result await_tasks() {
     constexpr step_pause look_pause{100};
     auto has_tasks = remover_->has_tasks();
-    if (!has_tasks)
+    if (!has_tasks && code_of(has_tasks.error()) != errc::timeout)
       return has_tasks.error();
-    if (!*has_tasks)
+    if (has_tasks && !*has_tasks)
       return go(std::bind_front(&removal_steps::remove_data, this));
     if (project.now < deadline_)
       return next_step{look_pause};

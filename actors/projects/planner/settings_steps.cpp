@@ -87,8 +87,11 @@ private:
 
   step_result make_plan() {
     auto plan = project.plan(wanted_);
-    if (auto failed
-        = plan ? add_launch_obstacles(project, wanted_, *plan) : plan.error())
+    auto failed
+      = plan ? add_launch_obstacles(project, wanted_, *plan) : plan.error();
+    if (should_await_agent())
+      return go(std::bind_front(&settings_steps::make_plan, this), agent_pause);
+    if (failed)
       return failed;
     add_port_conflicts(project, wanted_, plan->errors);
     project.events.warn(plan->warnings);

@@ -27,20 +27,20 @@ json_value shim_definition(const JobScope& scope, const json_value& service,
   json_value made = json_object{};
   // Under a quota, the pull of the image counts against this memory.
   translator::merge_into(
-    made, json_object{{"image", service["image"]},
-                      {"dockerRules", true},
-                      {"removeAfter", 600},
-                      {"atMostOnce", false},
-                      {"args", json_array{files::command_flag, verb}},
-                      {"cpus", 0.05},
-                      {"mem", scope.has_memory_quota() ? 128 : 32},
-                      {"user", is_root ? "root" : service["user"]},
-                      {"role", service["role"]},
-                      {"secrets", docker["pullConfig"].is_null()
-                                    ? json_value{}
-                                    : service["secrets"]},
-                      {"labels", json_object{{project_label, scope.project()}}},
-                      {"container", json_object{{"docker", std::move(own)}}}});
+    made, json_object{
+            {"image", service["image"]},
+            {"dockerRules", true},
+            {"removeAfter", 600},
+            {"atMostOnce", false},
+            {"args", json_array{files::command_flag, verb}},
+            {"cpus", 0.05},
+            {"mem", scope.has_memory_quota() ? 128 : 32},
+            {"user", is_root ? "root" : service["user"]},
+            {"role", service["role"]},
+            {"secrets", docker["pullConfig"].is_null() ? json_value{}
+                                                       : service["secrets"]},
+            {"labels", json_object{{project_member_label, scope.project()}}},
+            {"container", json_object{{"docker", std::move(own)}}}});
   if (!scope.has_memory_quota())
     made.set("resourceLimits", json_object{{"mem", "unlimited"}});
   return made;

@@ -4,15 +4,13 @@
 
 #include "actors/projects/site/scheduler_api.hpp"
 #include "actors/projects/site/site_object.hpp"
+#include "runtime/contract/project_definitions.hpp"
 
 #include "agora/compose/requests.pb.h"
 
 #include <optional>
 
 namespace agora::compose {
-
-/// Marks a project's apps and jobs, since its group may hold others too.
-inline constexpr const char* project_label = "compose.project";
 
 /// After a project's group, it begins the ids of all temporary jobs. No
 /// service's id has a dot.

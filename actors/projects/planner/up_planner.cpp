@@ -18,10 +18,10 @@ status up_planner::take(const Translation& sent) {
     return decoded.error();
   site = std::move(*decoded);
   choice.builds.assign(sent.builds().begin(), sent.builds().end());
-  inactive = {sent.inactive().begin(), sent.inactive().end()};
-  defined.clear();
+  inactive_ = {sent.inactive().begin(), sent.inactive().end()};
+  defined_.clear();
   for (const auto& object : site.objects)
-    defined.emplace(object.kind, object.id);
+    defined_.emplace(object.kind, object.id);
   return {};
 }
 
@@ -30,7 +30,7 @@ status up_planner::complete() {
   Event::Findings shown;
   for (const auto& found : site.findings)
     if ((found.rank != severity::harmless || project.request.dry_run())
-        && reported.insert(found.key + found.reason).second)
+        && reported_.insert(found.key + found.reason).second)
       *shown.add_findings() = encode_finding(found);
   if (!shown.findings().empty())
     *project.events.add().mutable_findings() = std::move(shown);
@@ -57,7 +57,7 @@ void up_planner::mark_image(const site_object& service, const site_object* old,
 
 void up_planner::mark(site_object& service) const {
   json_value labels = service.fields["labels"].members();
-  labels.set(project_label, project.name);
+  labels.set(project_member_label, project.name);
   std::vector<std::string> volumes;
   for (const auto& id : mounted_volumes(service))
     if (defines("volume", id))
@@ -105,7 +105,7 @@ void up_planner::add_removals(site_objects& wanted,
                               std::vector<std::string>& warnings) const {
   for (const auto& object : project.present) {
     if (!project.owns(object) || defines(object.kind, object.id)
-        || inactive.contains(object.id) || project.is_temporary(object))
+        || inactive_.contains(object.id) || project.is_temporary(object))
       continue;
     if (project.request.remove_orphans() || defines("app", object.id)
         || defines("job", object.id))

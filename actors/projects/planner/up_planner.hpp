@@ -47,7 +47,7 @@ struct up_planner {
 private:
   [[nodiscard]] bool defines(const std::string& kind,
                              const std::string& id) const {
-    return defined.contains({kind, id});
+    return defined_.contains({kind, id});
   }
 
   void mark_image(const site_object& service, const site_object* old,
@@ -58,11 +58,11 @@ private:
                     std::vector<std::string>& warnings) const;
 
   /// The kinds and ids of the objects in `site`.
-  std::set<std::pair<std::string, std::string>> defined;
+  std::set<std::pair<std::string, std::string>> defined_;
   /// The ids of the services of other profiles.
-  std::set<std::string> inactive;
+  std::set<std::string> inactive_;
   /// The keys and reasons of the findings that have been told.
-  std::set<std::string> reported;
+  std::set<std::string> reported_;
 };
 
 } // namespace agora::compose

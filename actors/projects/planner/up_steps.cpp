@@ -23,11 +23,10 @@ private:
   step_result begin() override {
     enter(PLANNING);
     project.options = {};
+    plan_ = {};
     planner_ = std::make_unique<up_planner>(project, release);
     if (auto failed = release.load())
       return failed;
-    if (release.number() != 0)
-      return next_step{outcome_of({})};
     if (auto failed = project.load())
       return failed;
     const auto& asked = project.request;
@@ -41,8 +40,10 @@ private:
   }
 
   step_result take_translation() {
-    auto bad = planner_->take(answer.translation());
-    return bad ? bad : choose_images();
+    if (auto bad = planner_->take(answer.translation()))
+      return bad;
+    // An earlier leader has released it, and only the outcome is missing.
+    return release.number() != 0 ? end({}) : choose_images();
   }
 
   step_result choose_images() {
@@ -56,13 +57,12 @@ private:
 
   /// Nothing is built or sent for a plan that cannot work.
   step_result check() {
-    constexpr step_pause startup_pause{100};
     auto plan = planner_->make_plan();
     auto failed
       = plan ? add_launch_obstacles(project, planner_->site.objects, *plan)
              : plan.error();
     if (should_await_agent())
-      return go(bound(&up_steps::check), startup_pause);
+      return go(bound(&up_steps::check), agent_pause);
     if (failed)
       return failed;
     project.events.warn(plan->warnings);

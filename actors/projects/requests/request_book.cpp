@@ -22,9 +22,16 @@ void request_book::take(request_call call, instant now) {
     call);
 }
 
-request_book::entry* request_book::find(const std::string& id) {
-  auto found = std::ranges::find(entries_, id, &entry::id);
+template <class Predicate>
+request_book::entry* request_book::find_if(Predicate matches) {
+  auto found = std::ranges::find_if(entries_, matches);
   return found != entries_.end() ? &*found : nullptr;
+}
+
+request_book::entry* request_book::find(const std::string& handle) {
+  return find_if([&](const entry& request) {
+    return request.handle == handle;
+  });
 }
 
 size_t request_book::open_count() const {
@@ -51,44 +58,53 @@ status request_book::check_room(const submission& submitted) const {
   return {};
 }
 
+result<request_book::entry*> request_book::open(turn_call& call, instant now) {
+  if (!call.submitted)
+    return unknown_request();
+  auto& submitted = *call.submitted;
+  if (std::ranges::any_of(entries_, [&](const entry& other) {
+        return other.id == call.id && other.project == submitted.project;
+      }))
+    return fail(errc::already_exists, "another request has this id");
+  if (auto full = check_room(submitted))
+    return full;
+  RequestView identity;
+  identity.set_id(call.id);
+  identity.set_action(call.turn.request().action());
+  identity.set_author(submitted.author);
+  request_machine machine{std::move(identity), std::move(submitted.steps), now};
+  for (auto& other : entries_)
+    if (other.project == submitted.project && !other.machine.has_ended()
+        && !other.machine.is_undoing() && !call.turn.request().dry_run()) {
+      other.machine.note_company();
+      machine.note_company();
+    }
+  return &entries_.emplace_back(entry{std::to_string(++opened_), call.id,
+                                      call.turn.key(), submitted.project,
+                                      submitted.owner, std::move(machine)});
+}
+
 void request_book::serve(turn_call call, instant now) {
-  auto* request = find(call.id);
-  if (request == nullptr && call.submitted) {
-    auto& submitted = *call.submitted;
-    if (auto full = check_room(submitted))
-      return call.reply(full);
-    RequestView identity;
-    identity.set_id(call.id);
-    identity.set_action(call.turn.request().action());
-    identity.set_author(submitted.author);
-    request_machine machine{std::move(identity), std::move(submitted.steps),
-                            now};
-    for (auto& other : entries_)
-      if (other.project == submitted.project && !other.machine.has_ended()
-          && !other.machine.is_undoing() && !call.turn.request().dry_run()) {
-        other.machine.note_company();
-        machine.note_company();
-      }
-    request = &entries_.emplace_back(entry{call.id, call.turn.key(),
-                                           submitted.project, submitted.owner,
-                                           std::move(machine)});
-  }
-  if (request == nullptr || request->key != call.turn.key())
-    return call.reply(
-      call.submitted ? fail(errc::already_exists, "another request has this id")
-                     : unknown_request());
-  request->machine.hear(call.turn, now);
-  await_news({call.id, call.turn.after(), true,
+  auto* known = find_if([&](const entry& request) {
+    return request.id == call.id && request.key == call.turn.key();
+  });
+  auto request = known != nullptr ? known : open(call, now);
+  if (!request)
+    return call.reply(request.error());
+  (*request)->machine.hear(call.turn, now);
+  await_news({(*request)->handle, call.turn.after(), true,
               call.turn.is_busy() ? now : now + longest_call,
               std::move(call.reply)});
 }
 
 void request_book::serve(watch_call call, instant now) {
-  const auto* request = find(call.id);
-  if (request == nullptr || request->project != call.project)
+  const auto* request = find_if([&](const entry& known) {
+    return known.id == call.id && known.project == call.project;
+  });
+  if (request == nullptr)
     return call.reply(unknown_request());
-  await_news(
-    {call.id, call.after, false, now + longest_call, std::move(call.reply)});
+  await_news({request->handle, call.after, false, now + longest_call,
+              std::move(call.reply)});
 }
 
 void request_book::serve(const list_call& call, instant now) {
@@ -111,7 +127,7 @@ void request_book::serve(const list_call& call, instant now) {
 
 void request_book::await_news(waiting_call call) {
   constexpr ptrdiff_t watchers_limit = 32;
-  if (std::ranges::count(waiting_, call.id, &waiting_call::id)
+  if (std::ranges::count(waiting_, call.handle, &waiting_call::handle)
       >= (call.is_sender ? 2 : 1) * watchers_limit)
     return call.reply(
       fail(errc::limit_reached, "too many clients follow this request"));
@@ -138,7 +154,7 @@ std::vector<due_step> request_book::advance(instant now) {
   for (auto& request : entries_)
     if (request.machine.next_deadline() && !is_held_up(request))
       if (auto steps = request.machine.start_step(now))
-        due.push_back({request.id, request.owner, std::move(steps)});
+        due.push_back({request.handle, request.owner, std::move(steps)});
   answer_calls(now);
   forget_old(now);
   return due;
@@ -146,7 +162,7 @@ std::vector<due_step> request_book::advance(instant now) {
 
 void request_book::answer_calls(instant now) {
   std::erase_if(waiting_, [&](const waiting_call& call) {
-    const auto* request = find(call.id);
+    const auto* request = find(call.handle);
     if (request == nullptr || request->machine.is_deposed())
       call.reply(fail(errc::not_leader, "this master no longer leads"));
     else if (now >= call.until || request->machine.has_news(call.after))

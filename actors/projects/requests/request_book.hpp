@@ -64,6 +64,7 @@ using request_call = std::variant<turn_call, watch_call, list_call>;
 
 /// A step that the book's owner must run, and report to end_step().
 struct due_step {
+  /// Of the request within the book. Projects may have requests of one id.
   std::string id;
   std::string owner;
   std::shared_ptr<procedure> steps;
@@ -89,6 +90,8 @@ public:
 
 private:
   struct entry {
+    /// As due_step::id.
+    std::string handle;
     std::string id;
     std::string key;
     project_key project;
@@ -99,14 +102,17 @@ private:
   };
 
   struct waiting_call {
-    std::string id;
+    std::string handle;
     uint32_t after;
     bool is_sender;
     instant until;
     view_reply reply;
   };
 
-  entry* find(const std::string& id);
+  template <class Predicate>
+  entry* find_if(Predicate matches);
+  entry* find(const std::string& handle);
+  result<entry*> open(turn_call& call, instant now);
   [[nodiscard]] status check_room(const submission& submitted) const;
   [[nodiscard]] bool is_held_up(const entry& request) const;
   void serve(turn_call call, instant now);
@@ -119,6 +125,7 @@ private:
   /// The oldest first.
   std::list<entry> entries_;
   std::vector<waiting_call> waiting_;
+  uint64_t opened_ = 0;
 };
 
 } // namespace agora::compose

@@ -58,7 +58,7 @@ result<scheduler_answer> answer_in(const http_response& response,
   return scheduler_answer{
     std::move(*parsed),
     std::string{field_value(response.headers, "Marathon-Deployment-Id")},
-    warnings_in(response.headers)};
+    warnings_in(response.headers), response.body.size()};
 }
 
 status refusal_in(const http_response& response) {

@@ -23,6 +23,8 @@ struct scheduler_answer {
   /// Of a change.
   std::string deployment;
   std::vector<api_warning> warnings = {};
+  /// Of the body, as it was sent.
+  size_t bytes = 0;
 };
 
 using page_reader = std::function<result<json_value>(const std::string& path)>;

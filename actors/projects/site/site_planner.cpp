@@ -11,6 +11,7 @@
 #include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace agora {
 
@@ -76,7 +77,8 @@ struct site_planner {
       return {};
     }
     plan.reserved_ports[tenant] = named_service_ports(edits);
-    auto batches = split_edits(std::move(edits), present.objects, graph);
+    auto batches
+      = join_if_whole(split_edits(std::move(edits), present.objects, graph));
     std::map<std::string, json_value> changes;
     running_totals totals;
     for (const auto* list : {&batches, &*job_batches})
@@ -123,8 +125,8 @@ struct site_planner {
              return !one.fields["afterJobs"].is_null();
            }))
       add_job_batches(std::exchange(*job_batches, {}), changes);
-    for (auto& batch :
-         split_edits(std::move(changed), present.objects, graph)) {
+    for (auto& batch : join_if_whole(
+           split_edits(std::move(changed), present.objects, graph))) {
       auto needs = graph.needs_of(batch);
       plan.batches.push_back({std::move(batch), std::move(needs)});
     }
@@ -160,7 +162,17 @@ struct site_planner {
       plan.warnings.push_back(place_of(scheduler.tenant)
                               + "jobs are not pruned, because site.yaml lacks "
                                 "`jobs: true`; export again, or add that line");
-    return split_job_edits(std::move(edits), *present);
+    return join_if_whole(split_job_edits(std::move(edits), *present));
+  }
+
+  [[nodiscard]] std::vector<site_edits>
+  join_if_whole(std::vector<site_edits> batches) const {
+    if (!options.is_whole || batches.empty())
+      return batches;
+    for (auto& batch : std::span{batches}.subspan(1))
+      std::ranges::move(batch, std::back_inserter(batches.front()));
+    batches.resize(1);
+    return batches;
   }
 
   void add_job_batches(std::vector<site_edits> batches,

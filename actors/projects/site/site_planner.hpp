@@ -101,6 +101,8 @@ struct plan_options {
   std::vector<std::string> incomplete = {};
   /// Without it, no job is pruned.
   bool covers_jobs = false;
+  /// One request has all services, and one all jobs, as a release needs.
+  bool is_whole = false;
 };
 
 /// Compares a site with the cluster, and has all that differs validated.

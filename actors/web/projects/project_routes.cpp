@@ -61,7 +61,8 @@ status check_request(const compose::ProjectRequest& request,
   constexpr size_t word_bytes = 1'000;
   if (!request.has_action() || compose::group_of(request.name()) != group
       || request.name().size() > word_bytes
-      || !is_token(request.folder(), "", word_bytes))
+      || !is_token(request.folder() + request.tag(), "", word_bytes)
+      || request.folder().empty())
     return fail(errc::invalid_argument,
                 "the request needs an action, a folder and its project's name");
   return {};

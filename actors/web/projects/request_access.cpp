@@ -23,8 +23,8 @@ public:
   }
 
   result<session::ToolResponse> ask(session::ToolRequest request) {
-    if (deposed_)
-      return deposed_;
+    if (auto failed = check_leads())
+      return failed;
     master_reader reader{node_, sender_.who};
     auto answer = ask_all_pages(std::move(request),
                                 [&](const session::ToolRequest& page) {
@@ -62,18 +62,31 @@ public:
   void sleep(std::chrono::milliseconds pause) {
     std::mutex mutex;
     std::unique_lock guard{mutex};
-    if (std::condition_variable_any{}.wait_for(guard, sender_.stop, pause, [&] {
-          return sender_.stop.stop_requested();
-        }))
-      deposed_ = fail(errc::shutting_down, "this master stops");
+    std::condition_variable_any{}.wait_for(guard, sender_.stop, pause, [] {
+      return false;
+    });
   }
 
 private:
+  [[nodiscard]] status check_leads() const {
+    return sender_.stop.stop_requested()
+             ? fail(errc::shutting_down, "this master stops")
+             : deposed_;
+  }
+
   result<scheduler_answer> send_once(const http_request& request) {
     constexpr size_t values_limit = 4'000'000;
-    if (auto failed = origin_.empty() && !deposed_ ? locate() : deposed_)
+    // Another tenant's scheduler may get the address of one that has ended.
+    constexpr std::chrono::seconds trusted_time{1};
+    auto failed = check_leads();
+    if (!failed
+        && (origin_.empty()
+            || std::chrono::steady_clock::now() > used_at_ + trusted_time))
+      failed = locate();
+    if (failed)
       return failed;
     auto got = exchange_with(origin_, request);
+    used_at_ = std::chrono::steady_clock::now();
     if (!got)
       return got.error();
     if (got->status / 100 == 2)
@@ -152,6 +165,7 @@ private:
   status deposed_;
   bool is_known_stale_ = false;
   std::string origin_;
+  std::chrono::steady_clock::time_point used_at_;
   std::string ticket_;
 };
 

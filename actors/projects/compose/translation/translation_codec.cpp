@@ -44,12 +44,17 @@ void add_builds_and_findings(const model& source, translation& site,
 
 status check_objects(const Translation& sent, const std::string& group) {
   // Planning compares each object with the others.
-  constexpr int objects_limit = 10'000;
-  if (sent.objects_size() + sent.builds_size() > objects_limit)
-    return fail(errc::too_large,
-                "a project has at most 10,000 services, builds and volumes");
+  constexpr int objects_limit = 5'000;
+  constexpr int builds_limit = 500;
+  constexpr size_t id_bytes = 1'000;
+  if (sent.objects_size() > objects_limit || sent.builds_size() > builds_limit)
+    return fail(errc::too_large, "a project has at most 5,000 services and "
+                                 "volumes, and 500 builds");
   std::set<std::string> services;
   for (const auto& object : sent.objects()) {
+    if (object.id().size() > id_bytes)
+      return fail(errc::too_large,
+                  quoted_excerpt(object.id()) + " is too long");
     auto is_service = object.kind() == "app" || object.kind() == "job";
     if (object.kind() == "volume" ? !object.id().starts_with('/')
                                   : (!is_service && object.kind() != "rule")
@@ -111,7 +116,8 @@ SiteObject encode_object(const site_object& object) {
 
 result<site_object> decode_object(const SiteObject& sent,
                                   const std::string& tenant) {
-  auto fields = parse_json(sent.fields());
+  // A version such as 1.10 must keep its spelling.
+  auto fields = parse_authored_json(sent.fields());
   if (!fields || !fields->is<json_object>())
     return fail(errc::malformed_message,
                 quoted_excerpt(sent.id()) + ": "
@@ -177,10 +183,19 @@ result<translation> decode_translation(const Translation& sent,
     return bad;
   translation site;
   site.group = group;
+  // Each volume gets a copy of the constraints of each service that mounts it.
+  constexpr size_t copied_bytes_limit = size_t{128} << 20;
+  size_t copied_bytes = 0;
   for (const auto& encoded : sent.objects()) {
     auto object = decode_object(encoded, tenant);
     if (!object)
       return object.error();
+    const auto& mounts = object->fields["container"]["volumes"].items();
+    copied_bytes += mounts.size()
+                    * (mounts.size() * sizeof(std::string)
+                       + to_json(object->fields["constraints"]).size());
+    if (copied_bytes > copied_bytes_limit)
+      return fail(errc::too_large, "the project has too many mounts");
     site.objects.push_back(std::move(*object));
   }
   site.binds = {sent.binds().begin(), sent.binds().end()};

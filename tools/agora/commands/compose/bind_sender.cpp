@@ -5,6 +5,7 @@
 #include "actors/projects/compose/translation/translation_codec.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/release.hpp"
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/compose/shim_job.hpp"
 #include "tools/agora/commands/compose/upload_planner.hpp"
@@ -100,6 +101,8 @@ struct bind_sender {
   const std::string& volume;
   const bind_upload& bind;
   bool syncs;
+  /// Gets the stamp of an upload before that changes anything.
+  std::function<status(uint64_t)> announce;
   /// By --sync-only.
   bool is_named = false;
   std::string shown = shown_source(bind);
@@ -220,6 +223,8 @@ struct bind_sender {
       return may ? status{} : may.error();
     plan.mark.sent_ns = began.tv_sec * 1'000'000'000 + began.tv_nsec;
 
+    if (auto failed = announce(plan.mark.sent_ns))
+      return failed;
     auto changes = number_of(plan.changes, "change");
     auto amount = transfer(std::move(plan), digest);
     if (!amount)
@@ -256,6 +261,20 @@ result<container_files> mount_volumes(project_sender& project,
   // The scheduler hears of a start before the master has logged it.
   task->set_state(v1::TASK_RUNNING);
   return container_files::of(cluster.tool, cluster.masters, *task);
+}
+
+/// A rollback could not otherwise withdraw an upload that no release follows.
+status announce_upload(project_sender& project, const std::string& volume,
+                       uint64_t stamp) {
+  if (auto cancelled = project.check_open())
+    return cancelled;
+  auto failed
+    = project.cluster.scheduler_of(project.jobs.tenant())
+        .change(
+          {"POST", "/agora/projects" + project.group + "/sent-files",
+           json_object{{"volume", volume}, {"stamp", std::to_string(stamp)}}});
+  static_assert(this_release == 25, "only 0.24 lacks this route");
+  return code_of(failed) == errc::not_found ? status{} : failed;
 }
 
 status about_bind(const bind_upload& bind, const status& why) {
@@ -326,7 +345,9 @@ status send_binds(project_sender& project, const translation& site,
       print_site_messages("warning: ", {text_of(failed)});
       continue;
     }
-    bind_sender sender{*remote, volume, bind, flags.sync};
+    bind_sender sender{
+      *remote, volume, bind, flags.sync,
+      std::bind_front(announce_upload, std::ref(project), volume)};
     for (const auto& path : flags.sync_only)
       sender.is_named |= names_bind(path, bind);
     if (auto failed = sender.send())

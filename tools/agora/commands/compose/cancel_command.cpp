@@ -66,7 +66,7 @@ struct project_canceller {
     const auto& list = (*all)["releases"].items();
     if (list.empty() || list.front()["state"].text() != "RUNNING")
       return {};
-    auto ended = releases.cancel();
+    auto ended = releases.cancel(list.front()["number"]);
     if (!ended)
       return ended.error();
     release = std::move(*ended);

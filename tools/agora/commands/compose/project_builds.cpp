@@ -42,7 +42,7 @@ status build_in_cluster(project_sender& project, const model& source,
     if (!context)
       return about_build(requests[i], context.error());
     if (auto constraints
-        = parse_json(asked.images(static_cast<int>(i)).constraints()))
+        = parse_authored_json(asked.images(static_cast<int>(i)).constraints()))
       context->constraints = std::move(*constraints);
     contexts.push_back(std::move(*context));
   }

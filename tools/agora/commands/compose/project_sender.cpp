@@ -5,10 +5,10 @@
 #include "actors/projects/compose/translation/translation_codec.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/security/crypto.hpp"
-#include "tools/agora/commands/compose/request_client.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 
+#include <algorithm>
 #include <cstdio>
 
 namespace agora::compose {
@@ -56,7 +56,7 @@ project_sender::project_sender(const tool_settings& tool,
   request.set_dry_run(app.dry_run);
   request.set_force(app.force);
   request.set_pull(app.pull);
-  request.set_asks_first(asks_first(tool));
+  request.set_tag(encode_hex(secure_random(4)));
   // Without a folder, nobody recognizes what it sends.
   request.set_folder(encode_hex(secure_random(4)));
 }
@@ -72,18 +72,35 @@ result<Outcome> project_sender::send(
   request.set_services(*services);
   request.set_age_ms(
     milliseconds_of(std::chrono::steady_clock::now() - read_at));
-  return request_client{cluster, request, id}.run(
-    [&](const Event& event, Answer& given) {
+  return client_.emplace(cluster, request, id)
+    .run([&](const Event& event, Answer& given) {
       if (!event.has_question())
         return print(event);
       const auto& question = event.question();
       if (question.has_confirm())
-        return check_confirmed(cluster.tool, question.confirm());
+        return confirm(question.confirm());
       if (question.has_translate())
         options = decode_options(question.translate().options());
       jobs = question.jobs();
       return answer(question, given);
     });
+}
+
+status project_sender::confirm(const Question::Confirm& asked) {
+  const auto& former = request.confirmed().volumes();
+  auto is_known = request.has_confirmed()
+                  && std::ranges::all_of(
+                    asked.removal().volumes(), [&](const std::string& volume) {
+                      return std::ranges::count(former, volume) > 0;
+                    });
+  if (is_known)
+    return {};
+  auto refused = asked.text().empty()
+                   ? status{}
+                   : check_confirmed(cluster.tool, asked.text());
+  if (!refused)
+    *request.mutable_confirmed() = asked.removal();
+  return refused;
 }
 
 status project_sender::print(const Event& event) {

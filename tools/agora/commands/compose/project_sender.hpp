@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/projects/compose/translation/compose_translation.hpp"
+#include "tools/agora/commands/compose/request_client.hpp"
 #include "tools/agora/commands/site/site_cluster.hpp"
 
 #include "agora/compose/requests.pb.h"
@@ -20,6 +21,11 @@ struct project_sender {
   /// @param answer Gets each question but `confirm`.
   result<Outcome>
   send(const std::function<status(const Question&, Answer&)>& answer);
+
+  /// While it answers a question: fails if the request has been cancelled.
+  status check_open() {
+    return client_ ? client_->check_open() : status{};
+  }
 
   /// The role of the project's secrets and images.
   [[nodiscard]] const std::string& role() const {
@@ -43,9 +49,11 @@ struct project_sender {
   std::optional<Plan> plan;
 
 private:
+  status confirm(const Question::Confirm& asked);
   status print(const Event& event);
   [[nodiscard]] status print_plan(const Plan& shown) const;
 
+  std::optional<request_client> client_;
   /// A new leader tells the same again.
   std::set<std::string> printed_;
 };

@@ -11,7 +11,7 @@
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
 
-#include <atomic>
+#include <algorithm>
 #include <condition_variable>
 #include <csignal>
 #include <cstdio>
@@ -149,21 +149,8 @@ private:
   std::string key_;
 };
 
-/// Tells the leader that the sender is still there, until it is stopped. After
-/// a failover nobody waits for that, and the answer finds the new leader.
-void keep_lease(const std::stop_token& stop, const std::string& url,
-                const std::string& key) {
-  constexpr std::chrono::seconds interval{3};
-  Turn turn;
-  turn.set_key(key);
-  turn.set_is_busy(true);
-  turn.set_after(UINT32_MAX);
-  auto is_stopped = std::bind_front(&std::stop_token::stop_requested, stop);
-  std::mutex mutex;
-  std::unique_lock guard{mutex};
-  while (
-    !std::condition_variable_any{}.wait_for(guard, stop, interval, is_stopped))
-    static_cast<void>(post_turn(url, turn, is_stopped));
+status cancelled_request() {
+  return fail(errc::conflict, "it was cancelled; nothing was released");
 }
 
 status error_in(const Failure& failure) {
@@ -204,10 +191,10 @@ result<std::string> services_name(const site_cluster& cluster) {
               "--services names a scheduler of another cluster than --master");
 }
 
-request_client::request_client(site_cluster& cluster, ProjectRequest request,
+request_client::request_client(site_cluster& cluster, ProjectRequest& request,
                                std::string id)
   : cluster_(cluster),
-    request_(std::move(request)),
+    request_(request),
     key_(secure_random(16)),
     path_(requests_path(group_of(request_.name())) + "/"
           + (id.empty() ? encode_hex(secure_random(6)) : std::move(id))) {
@@ -216,6 +203,33 @@ request_client::request_client(site_cluster& cluster, ProjectRequest request,
 
 std::mutex& request_client::signal_lock() {
   return signal_canceller::instance().mutex;
+}
+
+/// After a failover nobody waits for that, and the answer finds the new leader.
+void request_client::show_presence(const std::stop_token& stop) {
+  Turn turn;
+  turn.set_key(key_);
+  turn.set_is_busy(true);
+  turn.set_after(UINT32_MAX);
+  if (auto view = post_turn(
+        url_, turn, std::bind_front(&std::stop_token::stop_requested, stop));
+      view && (view->is_cancelled() || view->stage() >= CLEANING_UP))
+    is_given_up_ = true;
+}
+
+void request_client::keep_lease(const std::stop_token& stop) {
+  constexpr std::chrono::seconds interval{3};
+  std::mutex mutex;
+  std::unique_lock guard{mutex};
+  while (!std::condition_variable_any{}.wait_for(
+    guard, stop, interval,
+    std::bind_front(&std::stop_token::stop_requested, stop)))
+    show_presence(stop);
+}
+
+status request_client::check_open() {
+  show_presence({});
+  return is_given_up_ ? cancelled_request() : status{};
 }
 
 result<RequestView> request_client::take_turn(Turn& turn) {
@@ -236,16 +250,21 @@ result<RequestView> request_client::take_turn(Turn& turn) {
       else if (!deadline || request_clock::now() >= *deadline)
         return origin.error();
     }
-    if (turn.has_request()) {
+    if (turn.has_request() && !url_.empty()) {
       const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(
-        request_clock::now() - began_);
+        std::chrono::system_clock::now() - began_);
       *turn.mutable_request() = request_;
-      turn.mutable_request()->set_age_ms(request_.age_ms() + age.count());
+      turn.mutable_request()->set_age_ms(
+        std::clamp<int64_t>(request_.age_ms() + age.count(), 0, UINT32_MAX));
       request_.set_repeats(request_.repeats() + 1);
     }
     auto view = url_.empty() ? fail(errc::unreachable, "no master leads")
                              : post_turn(url_, turn, is_replaced);
     auto code = view ? errc::none : code_of(view.error());
+    if (view && view->is_cancelled())
+      is_given_up_ = true;
+    if (code == errc::not_found && is_given_up_)
+      return cancelled_request();
     if (code == errc::not_found && !turn.has_request()
         && ++restarts < failovers_limit) {
       std::fputs("the leader has changed; planning again\n", stderr);
@@ -266,7 +285,7 @@ result<RequestView> request_client::take_turn(Turn& turn) {
 
 Answer request_client::answer_to(const Event& event,
                                  const event_handler& handle) {
-  const std::jthread lease{keep_lease, url_, key_};
+  const std::jthread lease{std::bind_front(&request_client::keep_lease, this)};
   Answer answer;
   if (auto failed = handle(event, answer)) {
     answer.Clear();

@@ -6,7 +6,9 @@
 
 #include "agora/compose/requests.pb.h"
 
+#include <atomic>
 #include <mutex>
+#include <stop_token>
 
 namespace agora::compose {
 
@@ -19,28 +21,39 @@ public:
   /// request.
   using event_handler = std::function<status(const Event&, Answer&)>;
 
+  /// @param request A handler may add to it, for the next leader.
   /// @param id Empty for a random one.
-  request_client(site_cluster& cluster, ProjectRequest request, std::string id);
+  request_client(site_cluster& cluster, ProjectRequest& request,
+                 std::string id);
 
   /// @returns errc::unreachable if no master has led for --timeout.
   result<Outcome> run(const event_handler& handle);
+
+  /// For a handler that is about to change something.
+  /// @returns errc::conflict if the request has been cancelled.
+  status check_open();
 
   /// While it is held, no signal ends the request. So a job that is started
   /// under it cannot be left behind.
   static std::mutex& signal_lock();
 
 private:
+  void show_presence(const std::stop_token& stop);
+  void keep_lease(const std::stop_token& stop);
   result<RequestView> take_turn(Turn& turn);
   Answer answer_to(const Event& event, const event_handler& handle);
 
   site_cluster& cluster_;
-  ProjectRequest request_;
+  ProjectRequest& request_;
   std::string key_;
   std::string path_;
   /// Of the leader, with `path_`; empty while it is not known.
   std::string url_;
-  std::chrono::steady_clock::time_point began_
-    = std::chrono::steady_clock::now();
+  /// A laptop's steady clock stands still while it sleeps.
+  std::chrono::system_clock::time_point began_
+    = std::chrono::system_clock::now();
+  /// The leader has given it up, so no other leader may get it.
+  std::atomic<bool> is_given_up_ = false;
 };
 
 /// The path of the requests of a project, by its group.

@@ -17,16 +17,21 @@ shim_job::shim_job(project_sender& project, const site_object& service,
     api_(project.cluster.scheduler_of(project.jobs.tenant())),
     image_(service.fields["image"].text()) {
   const std::lock_guard guard{request_client::signal_lock()};
-  job_.emplace(api_, project.jobs, service, verb, more, is_root);
+  refusal_ = project.check_open();
+  if (!refusal_)
+    job_.emplace(api_, project.jobs, service, verb, more, is_root);
 }
 
 shim_job::~shim_job() {
-  static_cast<void>(remove_temporary_job(api_, job_->id()));
+  if (job_)
+    static_cast<void>(remove_temporary_job(api_, job_->id()));
 }
 
 result<json_value>
 shim_job::await(bool until_end,
                 std::optional<std::chrono::milliseconds> timeout) {
+  if (!job_)
+    return refusal_;
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::seconds silent_time{2};
   const job_patience patience{timeout.value_or(project_.cluster.tool.timeout),

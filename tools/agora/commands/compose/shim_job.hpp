@@ -30,7 +30,9 @@ private:
   const project_sender& project_;
   scheduler_api api_;
   std::string image_;
+  /// Unset if the request was cancelled before.
   std::optional<temporary_job> job_;
+  status refusal_;
 };
 
 } // namespace agora::compose

@@ -40,6 +40,7 @@ project_flags flags_of_upload(const planning::ProjectUpload& wish) {
 status send_wish(const planning::ProjectUpload& wish,
                  const std::filesystem::path& directory) {
   tool_settings tool{.masters = {}, .tenant = wish.tenant(), .yes = true};
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread has started yet.
   const auto* masters = std::getenv("AGORA_MASTER");
   for (const auto& text : split_words(masters != nullptr ? masters : "", ","))
     if (auto address = parse_address(text))
