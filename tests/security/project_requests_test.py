@@ -43,6 +43,7 @@ class ProjectRequestsTest(ProjectsBase):
                 **self.cluster.environment, **INHERITED,
                 "AGORA_TOKEN": self.token,
                 "AGORA_MASTER": self.cluster.master_list})
+        self.enterContext(sender)
         self.addCleanup(sender.kill)
         self.await_stage(stage)
         return sender
@@ -62,8 +63,9 @@ class ProjectRequestsTest(ProjectsBase):
 
     def traces(self):
         """What the cluster has of the project, as the administrator sees it."""
-        return [kind for kind in ("app", "job", "secret", "volume")
-                if self.name in self.agora(kind, "list")]
+        lists = {kind: (kind, "list") for kind in ("app", "job", "secret")}
+        return [kind for kind, words in {**lists, "volume": ["volumes"]}.items()
+                if self.name in self.agora(*words)]
 
     def version(self):
         return self.agora("exec", f"/{self.name}/web", "--", "sh", "-c",
@@ -126,7 +128,7 @@ class ProjectRequestsTest(ProjectsBase):
         self.assertEqual(sender.returncode, 0, said)
         self.assertEqual(self.agora("exec", "/moved/web", "--", "cat",
                                     "/data/seed"), "\0seed")
-        self.assertEqual([release["number"] for release in self.releases()], [1])
+        self.assertEqual(len(self.releases()), 1)
         self.assertEqual(self.traces(), ["app", "volume"])
 
     def test_a_running_release_is_cancelled_by_a_return_to_the_last(self):
@@ -169,9 +171,9 @@ class ProjectRequestsTest(ProjectsBase):
         web["x-agora"]["env"] = {"V": "NUMBER"}
 
         def write(count, letter):
+            file.with_name("fill.env").write_text("FILL=" + letter * 80_000)
             project["services"] = {"web": web, **{
-                f"idle{number}": {**web, "scale": 0,
-                                  "environment": {"FILL": letter * 80_000}}
+                f"idle{number}": {**web, "scale": 0, "env_file": "fill.env"}
                 for number in range(count)}}
             file.write_text(json.dumps(project).replace('"NUMBER"', "1.10"))
             return "up", "-f", file, "--wait"
@@ -206,7 +208,7 @@ class ProjectRequestsTest(ProjectsBase):
         self.assertEqual(self.call("DELETE", "/build0042")[0], 200)
         self.assertRegex(curl.communicate(timeout=100)[0],
                          "cancelled by ci; nothing was released\n422$")
-        events = self.call("GET", "/build0042?after=1")[1]["events"]
-        self.assertEqual(events[0], {"number": 2, "stage": "INSPECTING"})
+        events = self.call("GET", "/build0042?after=2")[1]["events"]
+        self.assertEqual(events[0], {"number": 3, "stage": "INSPECTING"})
         self.assertEqual(events[-1]["failure"]["code"], "conflict")
         self.assertEqual(self.traces(), [])

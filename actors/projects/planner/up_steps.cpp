@@ -10,6 +10,15 @@ namespace agora::compose {
 
 namespace {
 
+using volumes_by_app = std::map<std::string, std::set<std::string>>;
+
+volumes_by_app without_empty(volumes_by_app all) {
+  std::erase_if(all, [](const auto& entry) {
+    return entry.second.empty();
+  });
+  return all;
+}
+
 /// `agora up`. The steps stand in their order.
 class up_steps final : public project_steps {
 public:
@@ -42,6 +51,7 @@ private:
   step_result take_translation() {
     if (auto bad = planner_->take(answer.translation()))
       return bad;
+    names_backups_ = answer.translation().names_backups();
     // An earlier leader has released it, and only the outcome is missing.
     return release.number() != 0 ? end({}) : choose_images();
   }
@@ -129,10 +139,16 @@ private:
 
   step_result plan_with_images() {
     project.options.awaits_image_volumes = false;
-    if (known_volumes_ != project.options.image_volumes
-        || !planner_->uninspected.empty())
+    const auto& volumes = project.options.image_volumes;
+    auto has_learned
+      = known_volumes_ != volumes || !planner_->uninspected.empty();
+    // Most images have no VOLUME, and their release needs the sender no more.
+    if (has_learned
+        && (names_backups_
+            || without_empty(known_volumes_) != without_empty(volumes)))
       return translate(bound(&up_steps::take_second_translation));
-    auto failed = planner_->outdated.empty() && planner_->choice.builds.empty()
+    auto failed = !has_learned && planner_->outdated.empty()
+                      && planner_->choice.builds.empty()
                       && planner_->job_digests.empty()
                     ? status{}
                     : plan_again();
@@ -225,7 +241,8 @@ private:
   std::unique_ptr<up_planner> planner_;
   site_plan plan_;
   /// The images' VOLUMEs with which the files were first translated.
-  std::map<std::string, std::set<std::string>> known_volumes_;
+  volumes_by_app known_volumes_;
+  bool names_backups_ = false;
   int attempts_ = 0;
 };
 

@@ -141,7 +141,11 @@ private:
                                       http_request request) {
     constexpr size_t answer_bytes = size_t{64} << 20;
     auto options = with_credentials({}, ticket_);
-    options.timeout = sender_.timeout;
+    // A large release takes many commits.
+    constexpr size_t bytes_per_second = size_t{64} << 10;
+    options.timeout
+      = sender_.timeout
+        + std::chrono::seconds{request.body.size() / bytes_per_second};
     options.body_bytes = answer_bytes;
     options.is_repeatable = true;
     options.is_replaced = [&] {

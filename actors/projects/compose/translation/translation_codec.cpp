@@ -168,6 +168,9 @@ Translation encode_translation(const model& source, translation& site) {
     value.set_variable(secret.variable);
   }
   sent.set_needs_balancer(site.needs_balancer);
+  for (const auto& [name, service] : source.project["services"].members())
+    if (!service["x-agora"]["backup"].is_null())
+      sent.set_names_backups(true);
   const translation_options defaults;
   translator::project_draft names{source, defaults};
   names.out.group = site.group;
