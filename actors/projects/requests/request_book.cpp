@@ -72,16 +72,32 @@ result<request_book::entry*> request_book::open(turn_call& call, instant now) {
   identity.set_id(call.id);
   identity.set_action(call.turn.request().action());
   identity.set_author(submitted.author);
-  request_machine machine{std::move(identity), std::move(submitted.steps), now};
-  for (auto& other : entries_)
-    if (other.project == submitted.project && !other.machine.has_ended()
-        && !other.machine.is_undoing() && !call.turn.request().dry_run()) {
+  auto& request = entries_.emplace_back(entry{
+    std::to_string(++opened_), call.id, call.turn.key(), submitted.project,
+    submitted.owner,
+    request_machine{std::move(identity), std::move(submitted.steps), now}});
+  if (const auto& asked = call.turn.request(); !asked.dry_run()) {
+    request.removes = asked.action() == ProjectRequest::DOWN
+                      || asked.action() == ProjectRequest::REMOVE;
+    meet_others(request, now);
+  }
+  return &request;
+}
+
+/// A plan has only what differs from the project that it has seen. After a
+/// removal it would bring back a part of the project, so the removal ends it.
+void request_book::meet_others(entry& request, instant now) {
+  for (auto& other : entries_) {
+    if (&other == &request || other.project != request.project || other.removes
+        || other.machine.has_ended() || other.machine.is_undoing())
+      continue;
+    if (request.removes) {
+      other.machine.cancel("a removal of the project", now);
+    } else {
       other.machine.note_company();
-      machine.note_company();
+      request.machine.note_company();
     }
-  return &entries_.emplace_back(entry{std::to_string(++opened_), call.id,
-                                      call.turn.key(), submitted.project,
-                                      submitted.owner, std::move(machine)});
+  }
 }
 
 void request_book::serve(turn_call call, instant now) {
@@ -140,13 +156,20 @@ void request_book::end_step(const std::string& id, step_report report,
   find(id)->machine.end_step(std::move(report), now);
 }
 
-/// It would count on a volume or a secret that another request removes.
+/// It would count on a volume or a secret that another request removes. A
+/// removal takes several commits, so it runs alone, in the order of arrival.
 bool request_book::is_held_up(const entry& request) const {
-  return !request.machine.is_undoing()
-         && std::ranges::any_of(entries_, [&](const entry& other) {
-              return other.machine.is_undoing()
-                     && other.project == request.project;
-            });
+  if (request.machine.is_undoing())
+    return false;
+  auto is_earlier = true;
+  for (const auto& other : entries_) {
+    is_earlier = is_earlier && &other != &request;
+    if (other.project == request.project && !other.machine.has_ended()
+        && (other.machine.is_undoing()
+            || (is_earlier && (other.removes || request.removes))))
+      return true;
+  }
+  return false;
 }
 
 std::vector<due_step> request_book::advance(instant now) {

@@ -97,6 +97,8 @@ private:
     project_key project;
     std::string owner;
     request_machine machine;
+    /// It is a `down` or a `project remove`, and no dry run.
+    bool removes = false;
     /// When it is forgotten; set once it has ended.
     std::optional<instant> expires = {};
   };
@@ -115,6 +117,7 @@ private:
   result<entry*> open(turn_call& call, instant now);
   [[nodiscard]] status check_room(const submission& submitted) const;
   [[nodiscard]] bool is_held_up(const entry& request) const;
+  void meet_others(entry& request, instant now);
   void serve(turn_call call, instant now);
   void serve(watch_call call, instant now);
   void serve(const list_call& call, instant now);
