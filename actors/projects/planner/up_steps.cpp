@@ -169,6 +169,14 @@ private:
 
   /// The volumes get their files before any service starts on them.
   step_result fill_volumes() {
+    // Another request may have made a new one by now, on another agent.
+    if (!plan_.of_masters.empty() && !project.request.dry_run()) {
+      auto failed = project.load();
+      if (!failed)
+        failed = plan_again();
+      if (failed)
+        return failed;
+    }
     if (planner_->site.uploads.empty() || project.request.dry_run())
       return show_plan();
     enter(FILLING_VOLUMES);
