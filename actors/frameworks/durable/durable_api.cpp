@@ -149,16 +149,33 @@ std::vector<agora::metric> own_metrics(const durable_machine& machine,
   return all;
 }
 
+/// Null if Prometheus takes the names of the metric and of its labels.
+const std::string* invalid_name_in(const metric& sample) {
+  auto is_valid = [](const std::string& name) {
+    return is_token(name, "_", 255) && name[0] > '9';
+  };
+  for (const auto& label : sample.labels)
+    if (!is_valid(label.first))
+      return &label.first;
+  return is_valid(sample.name) ? nullptr : &sample.name;
+}
+
 kit::route_result list_metrics(durable_machine& machine,
                                const kit::api_call& call) {
   auto all = own_metrics(machine, call.frontend);
-  if (call.frontend.is_active())
-    for (const auto& one : machine.user().metrics()) {
-      if (!is_token(one.name, "_", 255) || one.name[0] <= '9')
-        return {kit::message_response(
-          500, quoted_excerpt(one.name) + " is no valid name of a metric")};
-      all.push_back({one.name, one.help, one.value});
-    }
+  auto users = call.frontend.is_active() ? machine.user().metrics()
+                                         : std::vector<metric>{};
+  // Prometheus refuses a page that has one name in two places.
+  std::ranges::stable_sort(users, {}, &metric::name);
+  for (const auto& sample : users) {
+    if (const auto* bad = invalid_name_in(sample))
+      return {kit::message_response(
+        500, quoted_excerpt(*bad) + " is no valid name of a metric or label")};
+    all.push_back({sample.name,
+                   sample.help,
+                   sample.value,
+                   {sample.labels.begin(), sample.labels.end()}});
+  }
   return {http_response{200,
                         {{"Content-Type", kit::prometheus_type}},
                         to_prometheus_text(all)

@@ -134,6 +134,8 @@ struct metric {
   std::string name;
   std::string help;
   double value = 0;
+  /// Metrics of one name must differ in these.
+  std::map<std::string, std::string> labels = {};
 };
 
 /// What a scheduler acts through; only Agora implements it. All changes of one
