@@ -30,6 +30,7 @@ from network_case import cluster_network
 from pipeline_cases import backfill, python
 from postgres_case import (postgres, postgres_async, postgres_changes,
                            postgres_restored, start_idle)
+from postgres_years_case import postgres_upgrade, postgres_years
 from production import Production
 from rebalance_case import rebalance
 from release_case import releases
@@ -54,7 +55,7 @@ WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story",
               "whole-story", "safe-defaults", "safe-defaults-upgraded"}
 # These cases upgrade from the previous release, which tools/test-long builds.
 UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story",
-            "safe-defaults-upgraded"}
+            "safe-defaults-upgraded", "postgres-upgrade"}
 PUBLIC = {"safe-defaults", "safe-defaults-upgraded"}
 # These cases build their clusters in their own ways.
 STARTS = {upgrade: start_previous_release, https: start_with_acme,
@@ -62,6 +63,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           upgrade_story: start_previous_release, first_week: start_with_name,
           postgres: start_idle, postgres_changes: start_idle,
           postgres_async: start_idle, postgres_restored: start_idle,
+          postgres_years: start_idle, postgres_upgrade: start_idle,
           upgrade_leader_last: start_previous_release,
           whole_story: start_with_init,
           safe_defaults_upgraded: start_previous_with_init}

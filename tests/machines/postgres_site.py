@@ -4,21 +4,47 @@
 import collections
 import json
 import pathlib
+import re
 import shlex
 import shutil
+import tarfile
 
 import internet
 from compose_images import HISTORY, ROOT
 from host import HERE, REGISTRY, until
-from images import entry
+from images import entry, link
 from real_images import directory, files, programs
 
 UNPACKED = HERE.parents[1] / "build/patroni"
+MEMBER_ROOT = HERE.parents[1] / "build/roots/postgres-member"
+# Each machine unpacks the image, so it lacks the JIT compiler and the manuals.
+UNUSED = re.compile(
+    r"(dev|proc|var/(cache|lib|log)|usr/share/(doc|man|locale|i18n|perl))/"
+    r"|.*/(libLLVM|libz3|llvmjit|bitcode|libperl|perl/|gconv/)")
 Row = collections.namedtuple("Row", "name timeline began ended")
 
 
 def publish_base(cluster):
-    """Of Debian's packages, which the Dockerfile cannot download here."""
+    """That of make_member_root. It trusts the site, as if a public CA had."""
+    layer = []
+    for path in sorted(MEMBER_ROOT.rglob("*")):
+        name = str(path.relative_to(MEMBER_ROOT))
+        if UNUSED.match(name):
+            continue
+        mode = path.lstat().st_mode & 0o1777
+        if name == "etc/ssl/certs/ca-certificates.crt":
+            path = internet.site_certificate(cluster)
+        layer.append(link(name, str(path.readlink())) if path.is_symlink()
+                     else entry(name, type=tarfile.DIRTYPE, mode=mode)
+                     if path.is_dir()
+                     else entry(name, path.read_bytes(), mode=mode))
+    internet.publish_image(cluster, "patroni", layer, has_base=False,
+                           Env=["PATH=/usr/bin:/bin"],
+                           platform={"history": HISTORY["history"][:1]})
+
+
+def publish_old_base(cluster):
+    """Of Debian 12's packages, from which release 0.24 has built its image."""
     python = pathlib.Path("/usr/bin/python3")
     packages = pathlib.Path("/usr/lib/python3/dist-packages")
     home = max(pathlib.Path("/usr/lib/postgresql").iterdir())
@@ -33,10 +59,11 @@ def publish_base(cluster):
     layer = [
         *programs(ROOT, python, *modules, *(home / "bin").iterdir(),
                   home / "lib/plpgsql.so", home / "lib/dict_snowball.so",
-                  home / "lib/libpqwalreceiver.so"),
+                  home / "lib/libpqwalreceiver.so", "/usr/bin/openssl",
+                  home / "lib/pg_stat_statements.so", home / "lib/pg_trgm.so"),
         *programs(UNPACKED, "usr/bin/pgbackrest"),
         *files(ROOT, paths - modules | {
-            packages / "six.py",
+            packages / "six.py", pathlib.Path("/usr/lib/ssl/openssl.cnf"),
             pathlib.Path("/etc/ssl/certs/ca-certificates.crt")}),
         *files(UNPACKED, [UNPACKED / "usr/bin/patroni",
                           *UNPACKED.glob("usr/lib/python3/**/*")]),
@@ -44,7 +71,8 @@ def publish_base(cluster):
               b"nobody:x:65534:65534::/nonexistent:/bin/false\n"),
         directory("usr/share/zoneinfo"), directory("tmp", mode=0o1777)]
     internet.publish_image(
-        cluster, "patroni", [*{one[0].name: one for one in layer}.values()],
+        cluster, "patroni-15",
+        [*{one[0].name: one for one in layer}.values()],
         Env=["PATH=/usr/bin:/bin"], platform=HISTORY)
 
 
@@ -107,6 +135,10 @@ class Database:
 
     def sql(self, query, name="db"):
         return self.client(f"psql -qAtc {shlex.quote(query)}", name).split()
+
+    def as_superuser(self, *queries):
+        return self.must("psql", self.path, "--", "-U", "postgres", "-qAt",
+                         *(f"--command={query}" for query in queries)).split()
 
     def view(self):
         done = self.tool("show", self.path, "--json")

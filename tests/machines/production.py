@@ -133,14 +133,14 @@ class Production:
         return file.read_text().strip()
 
     def _call_tool(self, call, words, token="admin", program="agora",
-                   **options):
+                   stdin=subprocess.DEVNULL, **options):
         return call(
             [self.programs / program, *words], cwd=self.directory,
             env={"HOME": self.directory, "AGORA_MASTER": self.master_list,
                  "AGORA_CA_FILE": "ca.pem",
                  "AGORA_TOKEN_FILE": f"{token}.token",
                  "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", "")},
-            stdin=subprocess.DEVNULL, text=True, **options)
+            stdin=stdin, text=True, **options)
 
     def start_tool(self, *arguments, **options):
         return self._call_tool(subprocess.Popen, arguments, **options)

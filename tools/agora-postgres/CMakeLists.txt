@@ -8,19 +8,22 @@ if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_SOURCE_DIR)
   find_package(agora 0.1 REQUIRED)
 endif()
 
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-  image/Dockerfile image/member.py)
-file(READ image/Dockerfile dockerfile)
-file(READ image/member.py member)
+foreach(name Dockerfile install_packages change_check.py local_server.py
+             member.py member_watcher.py repository.py wal_archive.py)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS image/${name})
+  file(READ image/${name} text)
+  string(APPEND image_files "{\"${name}\", R\"file(${text})file\"},\n")
+endforeach()
 configure_file(image_files.cpp.in image_files.cpp @ONLY)
 
 add_library(agora_postgres STATIC
-  database.cpp database_handler.cpp database_routes.cpp patroni_store.cpp)
+  database.cpp database_failover.cpp database_handler.cpp database_routes.cpp
+  database_view.cpp patroni_store.cpp)
 target_link_libraries(agora_postgres PUBLIC agora::framework)
 set_target_properties(agora_postgres PROPERTIES UNITY_BUILD ON)
 
 add_executable(agora-postgres
-  admin_tool.cpp arguments.cpp main.cpp
+  admin_tool.cpp arguments.cpp change_command.cpp main.cpp
   ${CMAKE_CURRENT_BINARY_DIR}/image_files.cpp)
 target_link_libraries(agora-postgres PRIVATE agora_postgres)
 set_target_properties(agora-postgres PROPERTIES UNITY_BUILD ON)

@@ -14,8 +14,8 @@
 
 namespace postgres {
 
-extern const char* const dockerfile;
-extern const char* const member_program;
+/// The folder image/, by name. CMake generates it.
+std::map<std::string, const char*> image_files();
 
 namespace {
 
@@ -42,9 +42,8 @@ struct memory_file {
 
 } // namespace
 
-result<std::string> admin_tool::run(std::vector<std::string> words,
-                                    bool is_quiet,
-                                    const std::string& input) const {
+std::vector<char*>
+admin_tool::command_line(std::vector<std::string>& words) const {
   if (!tenant_.empty())
     words.insert(words.begin(), "--tenant=" + tenant_);
   auto beside = own_directory() / "agora";
@@ -52,6 +51,19 @@ result<std::string> admin_tool::run(std::vector<std::string> words,
   std::vector<char*> pointers(words.size() + 1);
   for (size_t i = 0; i < words.size(); ++i)
     pointers[i] = words[i].data();
+  return pointers;
+}
+
+status admin_tool::become(std::vector<std::string> words) const {
+  auto pointers = command_line(words);
+  ::execvp(pointers[0], pointers.data());
+  return fail(errc::io_failed, "cannot run `agora`");
+}
+
+result<std::string> admin_tool::run(std::vector<std::string> words,
+                                    bool is_quiet,
+                                    const std::string& input) const {
+  auto pointers = command_line(words);
   const memory_file in;
   const memory_file out;
   std::ofstream{in.path} << input;
@@ -138,19 +150,19 @@ status admin_tool::start_operator() const {
 }
 
 result<std::string> admin_tool::build_image(const std::string& base,
+                                            const std::string& extensions,
                                             bool pulls) const {
   std::string folder = fs::temp_directory_path() / "agora-postgres-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr)
     return fail(errc::io_failed, "cannot create " + folder);
   json_value build = json_object{{"context", "."}, {"no_cache", pulls}};
-  if (!base.empty())
-    build.set("args", json_object{{"BASE", base}});
+  build.set("args", json_object{{"BASE", base}, {"EXTENSIONS", extensions}});
   // An app without instances names the image, so that the cluster keeps it.
   const json_object service{{"build", build},
                             {"deploy", json_object{{"replicas", 0}}},
                             {"restart", "always"}};
-  std::ofstream{folder + "/Dockerfile"} << dockerfile;
-  std::ofstream{folder + "/member.py"} << member_program;
+  for (const auto& [name, text] : image_files())
+    std::ofstream{fs::path{folder} / name} << text;
   std::ofstream{folder + "/.dockerignore"} << "compose.yaml\n";
   std::ofstream{folder + "/compose.yaml"}
     << to_json(json_object{{"services", json_object{{"member", service}}}});

@@ -23,6 +23,9 @@ public:
   [[nodiscard]] result<json_value> read(std::vector<std::string> words,
                                         bool is_quiet = false) const;
 
+  /// Replaces this process by `agora`, and returns only if that fails.
+  [[nodiscard]] status become(std::vector<std::string> words) const;
+
   /// A request to the operator's API.
   [[nodiscard]] result<json_value> call(const std::string& method,
                                         const std::string& path,
@@ -33,10 +36,15 @@ public:
   [[nodiscard]] status start_operator() const;
 
   /// Has the cluster build the members' image, and returns its name.
+  /// @param extensions Their names, with blanks between.
   [[nodiscard]] result<std::string> build_image(const std::string& base,
+                                                const std::string& extensions,
                                                 bool pulls) const;
 
 private:
+  /// Adds the program and the tenant to `words`, into which the result points.
+  std::vector<char*> command_line(std::vector<std::string>& words) const;
+
   std::string tenant_;
 };
 

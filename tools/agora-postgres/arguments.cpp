@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "arguments.hpp"
 
+#include <algorithm>
 #include <ctime>
 #include <regex>
 
@@ -17,6 +18,10 @@ Usage: agora-postgres COMMAND [ID] [FLAGS]
   restore ID    makes the database --as ID2 from the archive of ID
   list          shows all databases
   show ID       shows its members, their lag and its backups
+  psql ID       runs psql on its primary, as app; psql's flags follow --
+  dump ID       prints what pg_dump does; its flags follow --
+  backup ID     makes a backup now
+  switchover ID makes a replica the primary
   delete ID     stops it; its archive stays, and its volumes until they are purged
   undelete ID   starts it again on those volumes
   serve         is the operator itself; see `serve --help`
@@ -28,15 +33,17 @@ Flags of create, update and restore:
   --backup REPOSITORY    archives to one of `agora repository list`, for good
   --keep-days N          how far back a restore reaches at least (14)
   --set NAME=VALUE       a setting of PostgreSQL; --unset NAME removes it
+  --extensions A,B       all that it has, such as vector,postgis,pg_trgm
   --replication MODE     synchronous, or asynchronous, which can lose commits
   --replace-after TIME   until a dead member is replaced, as 90s, 10m or 2h (10m)
   --rebuild              builds the image anew, with Debian's newest fixes
-  --base-image IMAGE     builds it on this one (debian:bookworm-slim)
+  --base-image IMAGE     builds it on this one (debian:trixie-slim)
   --replace              reuses the id of a deleted database, and forgets that one
   --no-wait              returns before the database is ready
 Flags of restore, whose other defaults are the source's:
   --as ID2               the new database
-  --at TIME              '14:03:20', or '2027-01-04 14:03:20'; local, or with Z
+  --at TIME              '10m ago', '14:03:20', 'yesterday 03:00' or
+                         '2027-01-04 14:03:20'; local, or with Z
   --lost                 takes what is archived of a database without a primary
 Other flags:
   --tenant PATH, --json
@@ -65,13 +72,20 @@ result<double> amount_of(const std::string& flag, const std::string& text,
   return number * units.at(unit);
 }
 
+std::map<std::string, double> time_units() {
+  return {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
+}
+
 result<double> time_of(const std::string& text, moment now) {
+  static const std::regex relative{R"((\d{1,9}[smhd])(?: ago)?)"};
   static const std::regex form{
-    R"((?:(\d{4})-(\d\d)-(\d\d)[ T])?([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))? ?(Z|UTC)?)"};
+    R"((?:(\d{4})-(\d\d)-(\d\d)[ T]|yesterday )?([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))? ?(Z|UTC)?)"};
   std::smatch part;
-  if (!std::regex_match(text, part, form))
-    return bad_flag(
-      "--at: write 14:03:20 or '2027-01-04 14:03:20', with Z for UTC");
+  if (text.size() < 100 && std::regex_match(text, part, relative))
+    return now - *amount_of("--at", part[1], time_units());
+  if (text.size() >= 100 || !std::regex_match(text, part, form))
+    return bad_flag("--at: write '10m ago', 14:03:20, 'yesterday 03:00' or "
+                    "'2027-01-04 14:03:20', with Z for UTC");
   auto seconds = static_cast<time_t>(now);
   auto is_utc = part[7].matched;
   std::tm time{};
@@ -81,6 +95,8 @@ result<double> time_of(const std::string& text, moment now) {
     time.tm_mon = std::stoi(part[2]) - 1;
     time.tm_mday = std::stoi(part[3]);
   }
+  if (text.starts_with("yesterday"))
+    --time.tm_mday;
   time.tm_hour = std::stoi(part[4]);
   time.tm_min = std::stoi(part[5]);
   time.tm_sec = 0;
@@ -92,7 +108,6 @@ result<double> time_of(const std::string& text, moment now) {
 status read_option(const std::string& flag, const std::string& value,
                    moment now, arguments& into) {
   const std::map<std::string, double> plain{{"", 1}};
-  const std::map<std::string, double> times{{"s", 1}, {"m", 60}, {"h", 3600}};
   const std::map<std::string, double> sizes{
     {"", 1},       {"m", 1},       {"mib", 1},      {"g", 1024},
     {"gib", 1024}, {"t", 1 << 20}, {"tib", 1 << 20}};
@@ -109,11 +124,14 @@ status read_option(const std::string& flag, const std::string& value,
   if (flag == "--keep-days")
     return put("keepDays", amount_of(flag, value, plain));
   if (flag == "--replace-after")
-    return put("replaceAfterSeconds", amount_of(flag, value, times));
+    return put("replaceAfterSeconds", amount_of(flag, value, time_units()));
   if (flag == "--at")
     return put("at", time_of(value, now));
   if (flag == "--backup" || flag == "--replication" || flag == "--as")
     into.body.set(flag.substr(2), value);
+  else if (flag == "--extensions")
+    into.body.set("extensions",
+                  std::regex_replace(value, std::regex{","}, " "));
   else if (flag == "--set" && equals != std::string::npos)
     into.body.set("settings", settings.set(value.substr(0, equals),
                                            value.substr(equals + 1)));
@@ -131,8 +149,10 @@ status read_option(const std::string& flag, const std::string& value,
 status check_verb(const arguments& given) {
   const auto& verb = given.verb;
   auto changes = verb == "create" || verb == "update" || verb == "restore";
-  if (!changes && verb != "list" && verb != "show" && verb != "delete"
-      && verb != "undelete")
+  auto passes_on = verb == "psql" || verb == "dump";
+  const std::set<std::string> others{"list",     "show",   "delete",
+                                     "undelete", "backup", "switchover"};
+  if (!changes && !passes_on && !others.contains(verb))
     return bad_flag("there is no command '" + verb + "'; see --help");
   if ((verb == "list") != given.id.empty())
     return bad_flag(
@@ -141,6 +161,7 @@ status check_verb(const arguments& given) {
   if ((!changes
        && (!given.body.members().empty() || given.rebuilds
            || !given.base_image.empty()))
+      || (!passes_on && !given.passed_on.empty())
       || (verb != "restore"
           && !(given.body["at"].is_null() && given.body["as"].is_null())))
     return bad_flag("a flag does not apply to " + verb + "; see --help");
@@ -160,6 +181,10 @@ result<arguments> read_arguments(std::vector<std::string> words, moment now) {
     {"--json", &given.wants_json},  {"--no-wait", &is_detached},
     {"--rebuild", &given.rebuilds}, {"--replace", &given.replaces},
     {"--yes", &given.is_sure},      {"--lost", &is_lost}};
+  if (auto end = std::ranges::find(words, "--"); end != words.end()) {
+    given.passed_on.assign(end + 1, words.end());
+    words.erase(end, words.end());
+  }
   for (size_t i = 0; i < words.size(); ++i) {
     const auto& word = words[i];
     auto equals = word.find('=');

@@ -14,6 +14,8 @@ struct arguments {
   std::string id;
   std::string tenant;
   std::string base_image;
+  /// What follows "--", for psql or pg_dump.
+  std::vector<std::string> passed_on;
   /// The body of the request, as far as flags give it.
   json_value body = json_object{};
   bool wants_help = false;

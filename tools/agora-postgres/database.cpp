@@ -56,9 +56,13 @@ status check_key(const std::string& key, const json_value& value) {
     {"size", {256, 1e9}},
     {"keepDays", {1, 3650}},
     {"version", {13, 99}},
+    {"edition", {1, current_edition}},
     {"replaceAfterSeconds", {10, 1e8}}};
   static const std::map<std::string, const char*> forms{
     {"image", "[!-~]+"},
+    {"base", "[!-#%-~]+"},
+    {"extensions", "([a-z][a-z0-9_-]*( [a-z][a-z0-9_-]*)*)?"},
+    {"region", "[A-Za-z0-9_-]+"},
     {"backup", "[A-Za-z0-9_.-]*"},
     {"directory", "(/[ -~]+)?"},
     {"replication", "synchronous|asynchronous"}};
@@ -88,7 +92,8 @@ status check_change(const json_value& before, const json_value& after) {
     return bad_request(
       "PostgreSQL " + to_json(after["version"]) + " cannot open the data of "
       + to_json(before["version"])
-      + ". Create a new database, and copy the data with pg_dumpall and psql");
+      + ". Create a new database, and copy the data with `agora-postgres dump` "
+        "and `agora-postgres psql`");
   if (after["size"].number() < before["size"].number())
     return bad_request("a volume cannot shrink");
   if (!before["backup"].text().empty()
@@ -111,11 +116,16 @@ json_value container_of(const database& db, json_value env) {
     env.set(
       "REPOSITORY",
       json_object{{"secret", "repositories/" + db.wanted["backup"].text()}});
+  if (!db.wanted["region"].is_null())
+    env.set("S3_REGION", db.wanted["region"]);
+  // Parallel queries share their hash tables there.
+  auto shared_mib
+    = std::max(256.0, db.has_watchers() ? db.wanted["mem"].number() / 2 : 0);
   // Otherwise every process would get SIGTERM, and replication would end before
   // Patroni has handed over.
   const json_array parameters{
     json_object{{"key", "stop-signal"}, {"value", "SIGTERM"}},
-    json_object{{"key", "shm-size"}, {"value", "256m"}}};
+    json_object{{"key", "shm-size"}, {"value", mib_text(shared_mib, "m")}}};
   json_value container
     = json_object{{"docker", json_object{{"parameters", parameters}}}};
   if (const auto& path = db.wanted["directory"]; !path.text().empty())
@@ -174,6 +184,12 @@ result<json_value> patched(const json_value& before, const json_value& change) {
                                                {"keepDays", 14},
                                                {"settings", json_object{}}};
   auto settings = after["settings"];
+  // These describe the image, and a client of 0.24 does not know them.
+  if (!change["image"].is_null()
+      && change["image"].text() != after["image"].text()) {
+    after.take("edition");
+    after.take("base");
+  }
   for (const auto& [key, value] : change.members())
     if (key == "settings" && value.is<json_object>())
       continue;
@@ -210,7 +226,9 @@ std::string database::encode() const {
                              {"trialOf", trial_of},
                              {"triedAt", tried_at},
                              {"generation", static_cast<double>(generation)},
-                             {"awaitsElection", awaits_election}});
+                             {"awaitsElection", awaits_election},
+                             {"backupAskedAt", backup_asked_at},
+                             {"stale", to_json_array(stale)}});
 }
 
 result<database> database::decode(const std::string& text) {
@@ -218,6 +236,9 @@ result<database> database::decode(const std::string& text) {
   if (!parsed)
     return parsed.error();
   const auto& stored = *parsed;
+  std::set<std::string> stale;
+  for (const auto& member : stored["stale"].items())
+    stale.insert(member.text());
   return database{
     stored["id"].text(),
     stored["scope"].text(),
@@ -233,7 +254,9 @@ result<database> database::decode(const std::string& text) {
     stored["trialOf"].number(),
     stored["triedAt"].number(),
     std::max<uint64_t>(std::llround(stored["generation"].number()), 1),
-    stored["awaitsElection"].is_true()};
+    stored["awaitsElection"].is_true(),
+    stored["backupAskedAt"].number(),
+    std::move(stale)};
 }
 
 std::string database::secret(const std::string& kind) const {
@@ -264,6 +287,10 @@ json_value database::app() const {
     env.set("RESTORE_SCOPE", origin["scope"]);
   if (!origin["at"].is_null())
     env.set("RESTORE_AT", to_json(origin["at"]));
+  if (origin["mayEnd"].is_true())
+    env.set("RESTORE_MAY_END", "true");
+  if (!wanted["extensions"].text().empty())
+    env.set("EXTENSIONS", wanted["extensions"]);
   return container_of(*this, env)
     .set("id", id)
     .set("args", json_array{"agora-member", "run"})
@@ -315,17 +342,24 @@ json_value database::patroni_config() const {
       parameters.set(name, value);
   return json_object{
     // A primary gives up before its lock expires: loop + 2 * retry <= ttl.
-    {"ttl", 16},
+    {"ttl", lock_seconds},
     {"loop_wait", 2},
     {"retry_timeout", 7},
     // Without the store, a primary goes on while it reaches all members.
     {"failsafe_mode", true},
-    {"synchronous_mode", wanted["replication"].text() == "synchronous"},
+    {"synchronous_mode", is_synchronous()},
     {"synchronous_mode_strict", is_strict},
+    // Patroni counts WAL that nobody has committed, so in a bulk load every
+    // replica would lag too much. See database_handler::may_take_lock().
+    {"maximum_lag_on_failover", 1e15},
     {"primary_start_timeout", 30},
     {"max_timelines_history", 20},
     {"postgresql",
-     json_object{{"use_pg_rewind", true}, {"parameters", parameters}}}};
+     json_object{{"use_pg_rewind", true},
+                 // The archive could supply the WAL that a rewind lacks, but
+                 // then each promotion would wait for the repository.
+                 {"remove_data_directory_on_rewind_failure", true},
+                 {"parameters", parameters}}}};
 }
 
 } // namespace postgres

@@ -4,6 +4,8 @@
 
 #include "actors/frameworks/durable/scheduler.hpp"
 
+#include <set>
+
 namespace postgres {
 
 using namespace agora;
@@ -18,6 +20,10 @@ inline moment now_of(const context& cluster) {
 
 /// "2027-01-04 14:03:20 UTC".
 std::string time_text(moment when);
+
+/// What an image of this release reports as its `edition`. An image of 0.24 has
+/// none, and keeps its app's definition, so that its members do not restart.
+constexpr int current_edition = 2;
 
 /// What the operator stores of a database, and the definitions that follow.
 struct database {
@@ -34,7 +40,8 @@ struct database {
   bool is_deleted = false;
   /// It has had a primary.
   bool has_begun = false;
-  /// Of a restore: the source's `scope`, and perhaps the time `at`.
+  /// Of a restore: the source's `scope`, perhaps the time `at`, and `mayEnd` if
+  /// no commit need follow that time.
   json_value origin = {};
   /// The source must first archive its newest commits.
   bool awaits_source = false;
@@ -49,12 +56,26 @@ struct database {
   uint64_t generation = 1;
   /// Nobody has taken the lock since the cluster was restored.
   bool awaits_election = false;
+  /// When a user has asked for a backup that is still to be made.
+  moment backup_asked_at = 0;
+  /// Asynchronous replicas that had long stopped streaming when the primary was
+  /// last seen. They must not take over.
+  std::set<std::string> stale = {};
 
   [[nodiscard]] std::string encode() const;
   static result<database> decode(const std::string& text);
 
   [[nodiscard]] bool has_backup() const {
     return !wanted["backup"].text().empty();
+  }
+
+  [[nodiscard]] bool is_synchronous() const {
+    return wanted["replication"].text() == "synchronous";
+  }
+
+  /// Its members run image/member_watcher.py.
+  [[nodiscard]] bool has_watchers() const {
+    return wanted["edition"].number() >= current_edition;
   }
 
   /// Of "password", "superuser", "replication" and "store".
@@ -69,6 +90,9 @@ struct database {
   /// Patroni's dynamic configuration.
   [[nodiscard]] json_value patroni_config() const;
 };
+
+/// How long a primary's lock lasts after each renewal.
+constexpr int lock_seconds = 16;
 
 status check_id(const std::string& id);
 

@@ -14,10 +14,6 @@ constexpr double day = 86'400;
 /// An older answer of the primary proves nothing.
 constexpr double sight_lifetime = 6;
 
-std::string member_of(const instance_report& one) {
-  return "member" + std::to_string(one.number.value_or(0));
-}
-
 std::string last_error_of(const result<command_result>& outcome) {
   if (!outcome)
     return text_of(outcome.error());
@@ -25,16 +21,6 @@ std::string last_error_of(const result<command_result>& outcome) {
   auto text = outcome->errors.substr(at == std::string::npos ? 0 : at, 300);
   return "exit code " + std::to_string(outcome->exit_code) + ", "
          + text.substr(0, text.find('\n'));
-}
-
-/// With a health check, a verdict stays pending through crashes.
-bool has_failed(const owned_report& app) {
-  return app.is == verdict::failed
-         || (app.is == verdict::pending && app.health == "crashing");
-}
-
-std::string time_or_never(moment when) {
-  return when > 0 ? time_text(when) : "none yet";
 }
 
 } // namespace
@@ -48,11 +34,21 @@ owned_report database_handler::app() const {
   return cluster_.find_owned(db.id).value_or(owned_report{db.id});
 }
 
-std::optional<instance_report> database_handler::primary() const {
-  for (const auto& one : app().instances)
-    if (one.is_available && member_of(one) == store.value_of("leader"))
-      return one;
+std::optional<instance_report>
+database_handler::instance_of(const std::string& member) const {
+  for (const auto& instance : app().instances)
+    if (member_of(instance) == member)
+      return instance;
   return std::nullopt;
+}
+
+std::optional<instance_report> database_handler::primary() const {
+  auto holder = instance_of(store.value_of("leader"));
+  return holder && holder->is_available ? holder : std::nullopt;
+}
+
+bool database_handler::sees_primary() const {
+  return now_of(cluster_) < seen_at_ + sight_lifetime;
 }
 
 bool database_handler::is_synchronous(const std::string& member) const {
@@ -60,7 +56,7 @@ bool database_handler::is_synchronous(const std::string& member) const {
 }
 
 bool database_handler::is_streaming(const std::string& member) const {
-  return now_of(cluster_) < seen_at_ + sight_lifetime
+  return sees_primary()
          && std::ranges::any_of(seen_["replication"].items(), [&](auto& one) {
               return one["application_name"].text() == member
                      && one["state"].text() == "streaming";
@@ -73,24 +69,6 @@ size_t database_handler::streaming_count() const {
   });
 }
 
-bool database_handler::may_take_lock(const std::string& member) const {
-  auto own = store.json_of("members/" + member);
-  double running = 0;
-  // A former primary may have more WAL than its successor, but not its commits.
-  auto is_outdated = false;
-  for (uint32_t number = 0; number < db.instances; ++number) {
-    auto one = store.json_of("members/member" + std::to_string(number));
-    running += one["state"].text() == "running" ? 1 : 0;
-    is_outdated |= one["timeline"].number() > own["timeline"].number();
-  }
-  auto is_primary
-    = own["state"].text() == "running"
-      && (own["role"].text() == "master" || own["role"].text() == "primary");
-  return !db.awaits_election
-         || (!is_outdated
-             && (is_primary || running >= db.wanted["instances"].number()));
-}
-
 /// A backup's lock may name a member that is now a replica. It would promote
 /// itself beside the primary, and the commits that it lacks would be lost.
 void database_handler::review_generation() {
@@ -98,6 +76,7 @@ void database_handler::review_generation() {
   if (before < db.generation && db.has_begun) {
     store.clear({"initialize", "config", "history"});
     db.awaits_election = true;
+    db.stale.clear();
   }
   db.awaits_election = db.awaits_election && store.value_of("leader").empty();
 }
@@ -105,18 +84,28 @@ void database_handler::review_generation() {
 void database_handler::review() {
   review_generation();
   store.expire();
+  if (db.is_deleted && !flushes_last_commits_) {
+    require(cluster_.disown(db.id));
+    require(cluster_.disown(db.trial_id()));
+  }
   if (db.is_deleted || db.awaits_source)
     return save();
+  if (db.has_watchers()) {
+    review_lock();
+    review_disk();
+  }
   auto leader = primary();
   if (leader)
     ask_primary(*leader);
-  if (leader && now_of(cluster_) < seen_at_ + sight_lifetime) {
+  if (leader && sees_primary()) {
     db.has_begun = true;
+    review_stale();
     review_members();
     if (db.has_backup())
       review_archive(*leader);
   } else {
     idle_since_.clear();
+    streamed_at_.clear();
   }
   auto stopped
     = std::ranges::count_if(app().instances, [this](const auto& one) {
@@ -159,15 +148,14 @@ void database_handler::ask_primary(const instance_report& leader) {
 
 void database_handler::review_count() {
   auto wanted = static_cast<uint32_t>(db.wanted["instances"].number());
-  auto replicates = db.wanted["replication"].text() == "synchronous";
+  auto replicates = db.is_synchronous();
   // Two members that stop at once may be the only ones with the last commits.
   auto top = "member" + std::to_string(db.instances - 1);
   auto has_successor
     = app().is == verdict::succeeded && streaming_count() + 1 == db.instances
       && (!replicates || !store.json_of("sync")["sync_standby"].text().empty());
   auto may_shrink
-    = now_of(cluster_) < seen_at_ + sight_lifetime
-      && app().instances.size() <= db.instances
+    = sees_primary() && app().instances.size() <= db.instances
       && (has_successor
           || (top != store.value_of("leader") && !is_synchronous(top)));
   if (wanted > db.instances || !db.has_begun)
@@ -232,34 +220,56 @@ void database_handler::run_on(
     done(text_of(refusal));
 }
 
-void database_handler::flush_archive(const std::function<void()>& done) {
+void database_handler::flush_archive(std::chrono::seconds timeout,
+                                     const std::function<void()>& done) {
   auto leader = primary();
   if (!leader)
     return done();
-  run_on(*leader, {{"flush"}, 2min}, [done](const std::string&) {
+  run_on(*leader, {{"flush"}, timeout}, [done](const std::string&) {
     done();
   });
+}
+
+void database_handler::remove() {
+  // Otherwise a restore to just before now would be refused as too late.
+  if (std::exchange(db.is_deleted, true) || !db.has_backup())
+    return;
+  flushes_last_commits_ = true;
+  flush_archive(20s, [this] {
+    flushes_last_commits_ = false;
+  });
+}
+
+void database_handler::ask_for_backup() {
+  db.backup_asked_at = now_of(cluster_);
+  backup_at_ = 0;
+  backup_failure_.clear();
 }
 
 void database_handler::review_archive(const instance_report& leader) {
   auto now = now_of(cluster_);
   auto timeline = seen_["timeline"].number();
   // A lost primary may have taken WAL with it that it had not archived.
-  auto is_due = timeline != db.saved_timeline
+  auto is_due = timeline != db.saved_timeline || db.backup_asked_at > 0
                 || now > db.archive["lastBackup"].number() + day;
   // The command of a lost primary may not end for hours.
   if (is_due && backup_task_ != leader.task && now >= backup_at_
       && app().health != "deploying") {
     backup_task_ = leader.task;
-    run_on(leader, {{"backup", to_json(db.wanted["keepDays"])}, 24h},
-           [this, timeline, task = leader.task](const std::string& failure) {
-             if (task != backup_task_)
-               return;
-             backup_task_.clear();
-             backup_failure_ = failure;
-             backup_at_ = now_of(cluster_) + (failure.empty() ? 0 : 60);
-             db.saved_timeline = failure.empty() ? timeline : db.saved_timeline;
-           });
+    run_on(
+      leader, {{"backup", to_json(db.wanted["keepDays"])}, 24h},
+      [this, now, timeline, task = leader.task](const std::string& failure) {
+        if (task != backup_task_)
+          return;
+        backup_task_.clear();
+        backup_failure_ = failure;
+        backup_at_ = now_of(cluster_) + (failure.empty() ? 0 : 60);
+        if (!failure.empty())
+          return;
+        db.saved_timeline = timeline;
+        if (db.backup_asked_at <= now)
+          db.backup_asked_at = 0;
+      });
   }
   if (now >= report_at_ && db.saved_timeline > 0) {
     report_at_ = now + 60;
@@ -279,115 +289,6 @@ void database_handler::review_trial() {
     db.trial_of = backup;
   if (db.trial_of > 0)
     static_cast<void>(cluster_.own_job(db.trial_job()));
-}
-
-std::string database_handler::problem() const {
-  auto trial = cluster_.find_owned(db.trial_id());
-  if (has_failed(app()))
-    return app().message;
-  if (!db.has_begun)
-    return {};
-  if (db.awaits_election)
-    return "the cluster was restored, so it elects a primary only once all "
-           "members run; if one is lost, lower its --instances, and if all "
-           "are, use `agora-postgres restore --lost`. If all run, a former "
-           "primary may be ahead on an older timeline: drain its machine, and "
-           "lower --instances";
-  if (!primary() || now_of(cluster_) >= seen_at_ + sight_lifetime)
-    return "it has no primary that answers";
-  if (db.is_strict && streaming_count() == 0)
-    return "it takes no writes, because no replica can confirm them";
-  if (!backup_failure_.empty())
-    return "its last backup has failed: " + backup_failure_;
-  if (auto last = db.archive["lastBackup"].number();
-      last > 0 && now_of(cluster_) > last + 2 * day)
-    return "it has had no backup for two days";
-  if (!report_failure_.empty() || db.archive["isFailing"].is_true())
-    return "its WAL is not archived, and will fill its volume: "
-           + (report_failure_.empty() ? "see its logs" : report_failure_);
-  if (trial && trial->is == verdict::failed)
-    return "its trial restore has failed: see `agora job logs " + trial->id
-           + "`";
-  return {};
-}
-
-json_value database_handler::view() const {
-  json_array members;
-  auto is_settled = true;
-  auto message = app().message;
-  for (const auto& one : app().instances) {
-    auto name = member_of(one);
-    auto patroni = store.json_of("members/" + name);
-    auto leads = name == store.value_of("leader");
-    json_value member
-      = json_object{{"number", one.number.value_or(0)},
-                    {"host", one.host},
-                    {"role", leads                  ? "primary"
-                             : is_synchronous(name) ? "synchronous replica"
-                                                    : "replica"},
-                    {"state", !leads && is_streaming(name) ? "streaming"
-                              : patroni.is_null()          ? "down"
-                                                  : patroni["state"].text()},
-                    {"needsRestart", patroni["pending_restart"].is_true()}};
-    if (!leads && !patroni["xlog_location"].is_null())
-      member.set("lagBytes",
-                 std::max(0.0, store.json_of("status")["optime"].number()
-                                 - patroni["xlog_location"].number()));
-    if (patroni["state"].text() == "start failed")
-      message = "member " + to_json(member["number"])
-                + " fails to start; `agora logs " + db.id + "` says why";
-    is_settled = is_settled && (leads ? one.is_primary : is_streaming(name));
-    members.push_back(member);
-  }
-  std::ranges::sort(members, {}, [](const json_value& one) {
-    return one["number"].number();
-  });
-  auto sync = store.json_of("sync")["sync_standby"].text();
-  auto is_ready
-    = app().is == verdict::succeeded && primary() && is_settled
-      && problem().empty()
-      && static_cast<double>(members.size()) == db.wanted["instances"].number()
-      && (!sync.empty() || members.size() == 1
-          || db.wanted["replication"].text() != "synchronous")
-      && (!db.has_backup() || db.saved_timeline > 0);
-  return json_object{{"id", db.id},
-                     {"state", db.is_deleted ? "deleted"
-                               : is_ready    ? "ready"
-                               : has_failed(app()) || !backup_failure_.empty()
-                                 ? "failed"
-                                 : "pending"},
-                     {"message", db.is_deleted        ? ""
-                                 : !problem().empty() ? problem()
-                                                      : message},
-                     {"wanted", db.wanted},
-                     {"members", members},
-                     {"strict", db.is_strict},
-                     {"secret", db.secret("password")},
-                     {"archive", db.archive},
-                     {"triedAt", db.tried_at},
-                     {"summary", to_json_array(lines_of(members))}};
-}
-
-std::vector<std::string>
-database_handler::lines_of(const json_array& members) const {
-  std::vector<std::string> all;
-  for (const auto& one : members)
-    all.push_back(
-      "Member " + to_json(one["number"]) + " on " + one["host"].text() + ": "
-      + one["role"].text() + ", " + one["state"].text()
-      + (one["lagBytes"].is_null()
-           ? ""
-           : ", " + to_json(one["lagBytes"]) + " bytes behind")
-      + (one["needsRestart"].is_true() ? ", needs a restart for a setting."
-                                       : "."));
-  if (!db.has_backup())
-    all.emplace_back("It has no backup.");
-  else
-    all.push_back(
-      "Last archived WAL: " + time_or_never(db.archive["archivedAt"].number())
-      + ". Last backup: " + time_or_never(db.archive["lastBackup"].number())
-      + ". Last trial restore: " + time_or_never(db.tried_at) + ".");
-  return all;
 }
 
 } // namespace postgres

@@ -6,8 +6,15 @@
 
 namespace postgres {
 
+/// Patroni's name of an instance.
+inline std::string member_of(const instance_report& instance) {
+  return "member" + std::to_string(instance.number.value_or(0));
+}
+
 /// Looks after one database. Patroni decides who is the primary, and pgBackRest
-/// what a backup holds; this only says when to scale, replace and back up.
+/// what a backup holds; this only says when to scale, replace, hand over and
+/// back up. database_view.cpp has what it shows to users, and
+/// database_failover.cpp what it adds to Patroni's elections.
 class database_handler : public std::enable_shared_from_this<database_handler> {
 public:
   database_handler(context& cluster, database record)
@@ -23,10 +30,23 @@ public:
 
   /// Has the primary archive its newest commits, and then calls `done`, whether
   /// that has worked or not.
-  void flush_archive(const std::function<void()>& done);
+  void flush_archive(std::chrono::seconds timeout,
+                     const std::function<void()>& done);
+
+  /// Stops it, once the archive has its last commits.
+  void remove();
+
+  /// The next review begins a backup.
+  void ask_for_backup();
+
+  /// Asks Patroni for another primary. Fails if no replica could take over.
+  status switch_over();
 
   /// For the API.
   [[nodiscard]] json_value view() const;
+
+  /// Appends its own, each with the label `database`.
+  void add_metrics(std::vector<metric>& all) const;
 
   /// Why it needs attention; empty if it does not.
   [[nodiscard]] std::string problem() const;
@@ -36,7 +56,7 @@ public:
 
   /// After a restore of the cluster, no key says which replica has all commits.
   /// So a replica gets the lock only once it can compare itself with all
-  /// others.
+  /// others. A stale asynchronous replica never gets it.
   [[nodiscard]] bool may_take_lock(const std::string& member) const;
 
   database db;
@@ -46,6 +66,17 @@ public:
 
 private:
   [[nodiscard]] owned_report app() const;
+  [[nodiscard]] std::optional<instance_report>
+  instance_of(const std::string& member) const;
+  /// The primary has answered lately.
+  [[nodiscard]] bool sees_primary() const;
+  /// What the watcher of the lock's holder has said lately, or null.
+  [[nodiscard]] json_value watched() const;
+  /// The replica that Patroni would promote.
+  [[nodiscard]] std::optional<instance_report> successor() const;
+  [[nodiscard]] std::string write_problem() const;
+  [[nodiscard]] std::string archive_problem() const;
+  [[nodiscard]] json_value member_view(const instance_report& instance) const;
   [[nodiscard]] bool is_synchronous(const std::string& member) const;
   [[nodiscard]] bool is_streaming(const std::string& member) const;
   /// The replicas that have every commit, or will in a moment.
@@ -53,6 +84,13 @@ private:
   [[nodiscard]] std::vector<std::string>
   lines_of(const json_array& members) const;
   void ask_primary(const instance_report& leader);
+  /// `done` gets null without an answer.
+  void ask_watcher(const instance_report& member, const std::string& path,
+                   const std::function<void(const json_value&)>& done);
+  void hand_over();
+  void review_lock();
+  void review_disk();
+  void review_stale();
   void review_generation();
   void review_count();
   void review_members();
@@ -67,6 +105,16 @@ private:
   json_value seen_;
   moment seen_at_ = 0;
   moment ask_at_ = 0;
+  /// The same of the watcher beside the lock's holder, and that member.
+  json_value watched_;
+  std::string watched_member_;
+  moment watched_at_ = 0;
+  moment watch_at_ = 0;
+  moment hand_over_at_ = 0;
+  bool doubts_lock_ = false;
+  bool flushes_last_commits_ = false;
+  /// By member: when it last streamed, or when the primary appeared.
+  std::map<std::string, moment> streamed_at_;
   /// By instance: since when it has not replicated, beside a healthy primary.
   std::map<std::string, moment> idle_since_;
   moment report_at_ = 0;

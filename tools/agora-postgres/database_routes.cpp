@@ -38,6 +38,9 @@ public:
       {"DELETE", "/databases/+", "delete_database", on_database(&self::remove)},
       {"POST", "/undelete/+", "undelete_database",
        on_database(&self::undelete)},
+      {"POST", "/backup/+", "back_up_database", on_database(&self::back_up)},
+      {"POST", "/switchover/+", "switch_database_over",
+       on_database(&self::switch_over)},
       {"POST", "/restore/+", "restore_database", on_database(&self::restore)}};
     // After a 503, Patroni gives its lock up at once. After a 500 it asks
     // again.
@@ -85,15 +88,16 @@ public:
   }
 
   std::vector<metric> metrics() const override {
-    double databases = 0;
-    double troubled = 0;
-    for (const auto& [id, one] : all_) {
-      databases += one->db.is_deleted ? 0 : 1;
-      troubled += one->db.is_deleted || one->problem().empty() ? 0 : 1;
-    }
-    return {
-      {"agora_postgres_databases", "Databases that exist.", databases},
-      {"agora_postgres_problems", "Those that need attention.", troubled}};
+    std::vector<metric> all{
+      {"agora_postgres_databases", "Databases that exist."},
+      {"agora_postgres_problems", "Those that need attention."}};
+    for (const auto& [id, handler] : all_)
+      if (!handler->db.is_deleted) {
+        all[0].value += 1;
+        all[1].value += handler->problem().empty() ? 0 : 1;
+        handler->add_metrics(all);
+      }
+    return all;
   }
 
 private:
@@ -133,7 +137,8 @@ private:
     json_array views;
     for (const auto& [id, one] : all_)
       views.push_back(one->view());
-    return json_response(200, json_object{{"databases", views}});
+    return json_response(
+      200, json_object{{"databases", views}, {"edition", current_edition}});
   }
 
   response show(database_handler& one, const request&) const {
@@ -195,10 +200,25 @@ private:
   }
 
   response remove(database_handler& one, const request&) {
-    require(cluster_.disown(one.db.id));
-    require(cluster_.disown(one.db.trial_id()));
-    one.db.is_deleted = true;
+    one.remove();
     return accepted(one, "database_deleted");
+  }
+
+  response back_up(database_handler& handler, const request&) {
+    if (!handler.db.has_backup())
+      return error_response(409, handler.db.id
+                                   + " has no repository; give it one with "
+                                     "`agora-postgres update --backup`");
+    if (handler.db.is_deleted || !handler.primary())
+      return error_response(409, handler.db.id + " has no primary");
+    handler.ask_for_backup();
+    return accepted(handler, "backup_requested");
+  }
+
+  response switch_over(database_handler& handler, const request&) {
+    auto refusal = handler.switch_over();
+    return refusal ? error_response(409, text_of(refusal))
+                   : accepted(handler, "switchover_requested");
   }
 
   /// Empty members would wait for ever, so the client has restored the app.
@@ -241,7 +261,9 @@ private:
                                    + " to " + time_text(last));
     return add({.id = id,
                 .wanted = *wanted,
-                .origin = json_object{{"scope", source.db.scope}, {"at", at}},
+                .origin = json_object{{"scope", source.db.scope},
+                                      {"at", at},
+                                      {"mayEnd", !is_alive}},
                 .awaits_source = is_alive},
                asked);
   }
@@ -253,7 +275,7 @@ private:
       one->db.awaits_source = false;
     };
     if (auto source = with_scope(one->db.origin["scope"].text()))
-      source->flush_archive(go_on);
+      source->flush_archive(std::chrono::minutes{2}, go_on);
     else
       go_on();
   }

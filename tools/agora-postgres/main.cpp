@@ -2,10 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin_tool.hpp"
 #include "arguments.hpp"
+#include "change_command.hpp"
 #include "database_routes.hpp"
 #include <iostream>
-#include <map>
-#include <set>
 #include <thread>
 #include <unistd.h>
 
@@ -31,102 +30,19 @@ void print(const arguments& given, const json_value& db) {
             << db["secret"].text() << ".\n";
 }
 
-bool can_hold(const json_value& agent, const json_value& wanted) {
-  std::map<std::string, double> total;
-  for (const auto& one : agent["resources"].items())
-    total[one["name"].text()] += one["scalar"]["value"].number();
-  return total["mem"] >= wanted["mem"].number()
-         && total["cpus"] >= wanted["cpus"].number();
-}
-
-/// The members of a database never share a machine. One that has grown too
-/// large for all machines would be stopped, and never start again.
-status check_machines(const admin_tool& agora, const json_value& wanted) {
-  auto listed = agora.read({"agents"});
-  if (!listed)
-    return listed.error();
-  std::set<std::string> hosts;
-  std::set<std::string> large;
-  for (const auto& one : (*listed)["agents"].items()) {
-    hosts.insert(one["info"]["hostname"].text());
-    if (can_hold(one["info"], wanted))
-      large.insert(one["info"]["hostname"].text());
-  }
-  if (static_cast<double>(large.size()) >= wanted["instances"].number())
-    return {};
-  auto count = std::to_string(large.size());
-  return fail(errc::conflict,
-              to_json(wanted["instances"])
-                + " instances need as many machines, and the cluster has "
-                + count
-                + (large == hosts ? "; give --instances " + count
-                                  : " with that much --mem and --cpus"));
-}
-
-/// Finds mistakes in flags, before they cost a build.
-status check_flags(const admin_tool& agora, const arguments& given,
-                   const json_value& before) {
-  auto trial = given.body;
-  auto id = given.verb == "restore" ? trial.take("as").text() : given.id;
-  trial.take("at");
-  if (given.verb == "restore")
-    trial.take("lost");
-  if (given.verb == "create")
-    trial.set("image", "unbuilt").set("version", 15);
-  auto wanted = patched(before, trial);
-  if (!wanted)
-    return wanted.error();
-  for (const auto& [name, value] : trial["settings"].members())
-    if (value.is_null() && before["settings"][name].is_null())
-      return fail(errc::conflict, "--unset: " + name + " is not set");
-  if (given.verb != "update" && agora.run({"app", "show", id}, true))
-    return fail(errc::conflict, id + " exists already");
-  auto resizes = !trial["instances"].is_null() || !trial["mem"].is_null()
-                 || !trial["cpus"].is_null();
-  return given.verb != "update" || resizes ? check_machines(agora, *wanted)
-                                           : status{};
-}
-
-/// Only PostgreSQL can judge a setting, and only a task can read a repository's
-/// secret. So a container of the image checks a change before it is made.
-result<json_value> checked_body(const admin_tool& agora, const arguments& given,
-                                const json_value& before) {
-  auto body = given.body;
-  if (before.is_null() || given.rebuilds || !given.base_image.empty()) {
-    auto image = agora.build_image(given.base_image, given.rebuilds);
-    if (!image)
-      return image.error();
-    body.set("image", *image);
-  }
-  auto pick = [&](const char* key) {
-    return (body[key].is_null() ? before : body)[key].text();
-  };
-  json_object settings = body["settings"].members();
-  std::erase_if(settings, [](const auto& one) {
-    return one.second.is_null();
-  });
-  std::vector<std::string> words{"run", "--user=nobody",
-                                 "--image=" + pick("image")};
-  if (!pick("backup").empty())
-    words.push_back("--secret=REPOSITORY=repositories/" + pick("backup"));
-  words.insert(words.end(), {"--", "agora-member", "check", to_json(settings)});
-  auto output = agora.run(std::move(words));
-  auto facts = output ? parse_json(*output) : output.error();
-  if (!facts)
-    return fail(errc::conflict,
-                "a setting or the repository is refused; nothing was changed");
-  return body.set("version", (*facts)["version"])
-    .set("directory", (*facts)["directory"]);
-}
-
-status await_database(const admin_tool& agora, const arguments& given,
-                      json_value db) {
+/// @returns the database as it was last seen.
+result<json_value> await_database(const admin_tool& agora,
+                                  const arguments& given, json_value db) {
   using clock = std::chrono::steady_clock;
   auto deadline = clock::now() + std::chrono::minutes{30};
   auto path = "/databases" + db["id"].text();
   auto wanted = to_json(db["wanted"]);
   auto is_waiting = [&] {
-    return given.waits && db["state"].text() == "pending";
+    // A backup needs no replica.
+    return given.waits
+           && (given.verb == "backup" ? db["awaitsBackup"].is_true()
+                                          && db["state"].text() != "failed"
+                                      : db["state"].text() == "pending");
   };
   for (std::string said; is_waiting() && clock::now() < deadline;) {
     if (const auto& text = db["message"].text(); !text.empty() && text != said)
@@ -144,23 +60,7 @@ status await_database(const admin_tool& agora, const arguments& given,
     return fail(errc::conflict, "it is not ready; `agora explain app "
                                   + db["id"].text() + "` and `agora logs "
                                   + db["id"].text() + "` say why");
-  return {};
-}
-
-result<json_value> change(const admin_tool& agora, const arguments& given) {
-  auto is_new = given.verb == "create";
-  auto before
-    = is_new ? json_value{} : agora.call("GET", "/databases" + given.id);
-  if (!before)
-    return before;
-  auto bad = check_flags(agora, given, (*before)["wanted"]);
-  auto body = bad ? bad : checked_body(agora, given, (*before)["wanted"]);
-  if (auto failed = body ? agora.start_operator() : body.error())
-    return failed;
-  auto path = given.id + (given.replaces ? "?replace=true" : "");
-  return given.verb == "restore"
-           ? agora.call("POST", "/restore" + path, *body)
-           : agora.call(is_new ? "PUT" : "PATCH", "/databases" + path, *body);
+  return db;
 }
 
 result<json_value> delete_database(const admin_tool& agora,
@@ -174,34 +74,91 @@ result<json_value> delete_database(const admin_tool& agora,
   return agora.call("DELETE", "/databases" + given.id);
 }
 
+status show(const admin_tool& agora, const arguments& given) {
+  auto found = agora.call("GET", "/databases" + given.id, {}, true);
+  if (!found && code_of(found.error()) != errc::not_found)
+    found = agora.call("GET", "/databases" + given.id);
+  else if (!found && given.verb == "show")
+    return fail(errc::not_found, "there is no database " + given.id);
+  // Before the first database, there is no operator to ask.
+  else if (!found)
+    found = json_value{json_object{{"databases", json_array{}}}};
+  if (found && (given.verb == "show" || given.wants_json))
+    print(given, *found);
+  else if (found)
+    for (const auto& db : (*found)["databases"].items())
+      print(given, db);
+  return found ? status{} : found.error();
+}
+
+/// The members trust their own socket, so no password is needed.
+status run_client(const admin_tool& agora, const arguments& given) {
+  auto db = agora.call("GET", "/databases" + given.id);
+  auto task = db ? primary_task(*db) : db.error();
+  if (!task)
+    return task.error();
+  auto is_shell = given.verb == "psql";
+  std::vector<std::string> words{"exec"};
+  if (is_shell)
+    words.emplace_back(
+      ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0 ? "-it"
+                                                                  : "-i");
+  words.insert(words.end(),
+               {*task, "--", "env", "PGHOST=/tmp", "PGDATABASE=app",
+                is_shell ? "PGUSER=app" : "PGUSER=postgres",
+                programs_of(*db) + (is_shell ? "psql" : "pg_dump")});
+  words.insert(words.end(), given.passed_on.begin(), given.passed_on.end());
+  return agora.become(std::move(words));
+}
+
+status switch_over(const admin_tool& agora, const arguments& given) {
+  auto before = agora.call("POST", "/switchover" + given.id);
+  auto after = before ? await_database(agora, given, *before) : before;
+  if (!after)
+    return after.error();
+  auto former = primary_task(*before);
+  auto present = primary_task(*after);
+  return given.waits && former && present && *former == *present
+           ? fail(errc::conflict, "the primary has stayed; `agora logs "
+                                    + given.id + "` says why")
+           : status{};
+}
+
+/// The operator is hidden from such a token, as if there were none.
+status check_token(const admin_tool& agora, const arguments& given) {
+  auto who = agora.read({"whoami"});
+  if (!who)
+    return who.error();
+  return (*who)["project"].text().empty()
+           ? status{}
+           : fail(errc::conflict,
+                  "a project's token may not call the operator; `agora explain "
+                  "app "
+                    + (given.id.empty() ? "ID" : given.id)
+                    + "` shows a database's state");
+}
+
 status run(const arguments& given) {
   const admin_tool agora{given.tenant};
-  if (given.verb == "list" || given.verb == "show") {
-    auto found = agora.call("GET", "/databases" + given.id, {}, true);
-    // Before the first database, there is no operator to ask.
-    if (!found && code_of(found.error()) == errc::not_found) {
-      if (given.verb == "show")
-        return fail(errc::not_found, "there is no database " + given.id);
-      found = json_value{json_object{{"databases", json_array{}}}};
-    } else if (!found) {
-      found = agora.call("GET", "/databases" + given.id);
-    }
-    if (found && (given.verb == "show" || given.wants_json))
-      print(given, *found);
-    else if (found)
-      for (const auto& one : (*found)["databases"].items())
-        print(given, one);
-    return found ? status{} : found.error();
-  }
+  const auto& verb = given.verb;
+  if (auto refusal = check_token(agora, given))
+    return refusal;
+  if (verb == "list" || verb == "show")
+    return show(agora, given);
+  if (verb == "psql" || verb == "dump")
+    return run_client(agora, given);
+  if (verb == "switchover")
+    return switch_over(agora, given);
   // An earlier attempt may have restored the app already.
-  if (given.verb == "undelete" && !agora.run({"app", "show", given.id}, true))
+  if (verb == "undelete" && !agora.run({"app", "show", given.id}, true))
     if (auto done = agora.run({"app", "restore", given.id}); !done)
       return done.error();
-  auto db = given.verb == "delete" ? delete_database(agora, given)
-            : given.verb == "undelete"
-              ? agora.call("POST", "/undelete" + given.id)
+  auto db = verb == "delete" ? delete_database(agora, given)
+            : verb == "undelete" || verb == "backup"
+              ? agora.call("POST", "/" + verb + given.id)
               : change(agora, given);
-  return db ? await_database(agora, given, *db) : db.error();
+  db = db ? await_database(agora, given, *db) : db;
+  return db ? status{} : db.error();
 }
 
 /// On the cluster network, it listens on another port than others dial.

@@ -23,6 +23,12 @@ double number_in(const std::string& text) {
   return std::strtod(text.c_str(), nullptr);
 }
 
+bool names_other_leader(const std::string& body, const std::string& holder) {
+  auto state = parse_json(body);
+  return state && !(*state)["leader"].is_null()
+         && (*state)["leader"].text() != holder;
+}
+
 } // namespace
 
 status patroni_store::load(const std::string& key, const std::string& value) {
@@ -137,6 +143,10 @@ response patroni_store::put(const std::string& key, const request& asked) {
   // Patroni makes a new session after exactly this answer.
   if (!session.empty() && !sessions_.contains(session))
     return {500, "invalid session"};
+  // A primary that wakes without its lock must not replace the replica that is
+  // taking over, or it could acknowledge commits with the other one.
+  if (key == "sync" && names_other_leader(asked.body, value_of("leader")))
+    return json_response(200, false);
   if (!passes_cas(key, asked)
       || (!session.empty() && !holder.empty() && holder != session))
     return json_response(200, false);
@@ -162,7 +172,8 @@ response patroni_store::create_session(const request& asked) {
     return error_response(400,
                           "The ttl is wrong, or there are too many sessions");
   auto id = to_json(next_index());
-  sessions_[id].lifetime = lifetime;
+  // Patroni 4 asks for at least 20 s, but gives up as early as before.
+  sessions_[id].lifetime = std::min<double>(lifetime, lock_seconds);
   renew_session(id);
   return json_response(200, json_object{{"ID", id}});
 }
@@ -183,6 +194,24 @@ void patroni_store::grant_grace() {
   // Two of Patroni's loops, and the time for the name to lead here.
   constexpr double grace_seconds = 6;
   grace_until_ = now_of(*cluster_) + grace_seconds;
+}
+
+double patroni_store::leaders_silence() const {
+  auto lock = entries_.find("leader");
+  auto held = lock != entries_.end() ? sessions_.find(lock->second.session)
+                                     : sessions_.end();
+  auto now = now_of(*cluster_);
+  return held == sessions_.end() || now < grace_until_
+           ? 0
+           : now - (held->second.ends_at - held->second.lifetime);
+}
+
+void patroni_store::end_lock() {
+  if (auto lock = entries_.find("leader");
+      lock != entries_.end() && sessions_.contains(lock->second.session)) {
+    sessions_.at(lock->second.session).ends_at = 0;
+    expire();
+  }
 }
 
 void patroni_store::expire() {

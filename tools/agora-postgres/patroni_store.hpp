@@ -38,6 +38,13 @@ public:
   /// Ends the sessions that were not renewed, with their keys.
   void expire();
 
+  /// The seconds since the leader has last renewed its lock; 0 without a lock,
+  /// and during a grace.
+  [[nodiscard]] double leaders_silence() const;
+
+  /// Ends the leader's session before its time.
+  void end_lock();
+
   /// Nobody could renew during an outage, so none expires for a few seconds.
   void grant_grace();
 

@@ -3,6 +3,7 @@
 #include "actors/frameworks/durable/durable_machine.hpp"
 #include "actors/testing/test_framework.hpp"
 #include "runtime/base/text_file.hpp"
+#include "tools/agora-postgres/database.hpp"
 #include "tools/agora-postgres/database_routes.hpp"
 
 #include <gmock/gmock.h>
@@ -22,7 +23,9 @@ public:
         variables[name] = value;
       return task_behavior::hangs();
     });
-    api.script_requests([this](const auto&) {
+    api.script_requests([this](const durable::outgoing_request& asked) {
+      if (asked.url.find(":8009/") != std::string::npos)
+        return durable::json_response(200, watchers_answer(asked.url));
       return durable::json_response(
         is_answering ? 200 : 503,
         json_object{{"state", "running"},
@@ -34,17 +37,28 @@ public:
                                           {"state", "streaming"}};
                      })}});
     });
-    api.script_commands([this](const auto&, const auto&) {
-      return backup;
-    });
-    EXPECT_EQ(
-      api
-        .request("PUT", "/databases/db",
-                 R"({"image": "pg", "version": 15, "size": 256, "mem": 256,
+    api.script_commands(
+      [this](const auto&, const durable::instance_command& what) {
+        verbs.push_back(what.words.at(1));
+        return backup;
+      });
+    EXPECT_EQ(api
+                .request("PUT", "/databases/db",
+                         R"({"image": "pg", "version": 15, "edition": 2,
+                              "size": 256, "mem": 256,
                               "backup": "offsite", "replaceAfterSeconds": 60})")
-        .status,
-      202);
+                .status,
+              202);
     cluster.run_for(1min);
+  }
+
+  json_value watchers_answer(const std::string& url) const {
+    if (url.find("/reaches/") != std::string::npos)
+      return json_object{{"reaches", is_reached}};
+    auto is_full = std::ranges::any_of(full_hosts, [&](const auto& host) {
+      return url.starts_with("http://" + host + ":");
+    });
+    return json_value{facts}.set("diskFault", is_full ? "it is full" : "");
   }
 
   durable::response store(const std::string& method, const std::string& path,
@@ -87,6 +101,12 @@ public:
   std::map<std::string, std::string> variables;
   std::vector<int> streaming{1, 2};
   bool is_answering = true;
+  /// What the synchronous replica says of the primary.
+  bool is_reached = true;
+  json_value facts = json_object{{"commits", true}};
+  std::vector<std::string> full_hosts;
+  /// Of the commands in members.
+  std::vector<std::string> verbs;
   durable::command_result backup{
     0, R"({"archivedAt": 2000, "firstBackup": 1000, "lastBackup": 9e9})"};
   test_cluster cluster{{.agents = std::vector<std::string>(
@@ -135,6 +155,110 @@ TEST_F(PostgresTest, AWatchEndsWhenTheLeadersKeyGoes) {
   auto [status, waited] = watch("24s");
   EXPECT_EQ(status, 404);
   EXPECT_LE(waited, 15s);
+}
+
+TEST_F(PostgresTest, ALockEndsEarlyOnlyIfTheReplicaHasLostThePrimaryToo) {
+  auto choose_replica = [&] {
+    return store("PUT", key("sync"),
+                 R"({"leader": "member0", "sync_standby": "member1"})")
+      .body;
+  };
+  auto lasts = [&] {
+    EXPECT_TRUE(acquire(open_session()));
+    EXPECT_EQ(choose_replica(), "true");
+    cluster.run_for(6s);
+    auto is_held = store("GET", key("leader")).status == 200;
+    cluster.run_for(20s);
+    return is_held;
+  };
+  EXPECT_TRUE(lasts());
+  is_reached = false;
+  EXPECT_FALSE(lasts());
+  EXPECT_EQ(choose_replica(), "false");
+  api.request("PATCH", "/databases/db", R"({"replication": "asynchronous"})");
+  EXPECT_TRUE(lasts());
+}
+
+TEST_F(PostgresTest, APrimaryWithAFullDiskHandsOverOnlyToOneWithRoom) {
+  elect();
+  full_hosts = {host_of(0), host_of(1)};
+  cluster.run_for(1min);
+  EXPECT_THAT(database()["message"].text(), HasSubstr("it is full"));
+  EXPECT_EQ(store("GET", key("failover")).status, 404);
+  full_hosts.pop_back();
+  cluster.run_for(5s);
+  EXPECT_EQ(store("GET", key("failover")).status, 200);
+}
+
+TEST_F(PostgresTest, AnAsynchronousReplicaThatWasLongAwayGetsNoLock) {
+  api.request("PATCH", "/databases/db",
+              R"({"replication": "asynchronous", "replaceAfterSeconds": 600})");
+  elect();
+  streaming = {1};
+  cluster.run_for(2min);
+  store("DELETE", key("leader"));
+  cluster.crash_framework(*api.active());
+  ASSERT_EQ(api.request("GET", "/databases").status, 200);
+  EXPECT_EQ(store("PUT", key("leader"), "member2").body, "false");
+  EXPECT_EQ(store("PUT", key("leader"), "member1").body, "true");
+}
+
+TEST_F(PostgresTest, AFailedTestWriteAndALateArchiveAreProblems) {
+  elect();
+  facts = json_object{{"commits", false}, {"failure", "PANIC"}};
+  cluster.run_for(5s);
+  EXPECT_THAT(database()["message"].text(), HasSubstr("PANIC"));
+  facts = json_object{{"commits", true}, {"archiveDelay", 300}};
+  cluster.run_for(5s);
+  EXPECT_THAT(database()["message"].text(), HasSubstr("to be archived"));
+}
+
+TEST_F(PostgresTest, AReplicaThatDoesNotStreamIsNamedAndHasNoLag) {
+  elect();
+  streaming = {1};
+  store("PUT", key("members/member2"),
+        R"({"state": "running", "xlog_location": 9000})");
+  cluster.run_for(5s);
+  auto view = database();
+  EXPECT_EQ(view["message"].text(), "member 2 does not replicate");
+  EXPECT_TRUE(view["members"].items().at(2)["lagBytes"].is_null());
+}
+
+TEST_F(PostgresTest, ABackupIsMadeOnRequestAndADeletionArchivesFirst) {
+  elect();
+  verbs.clear();
+  EXPECT_EQ(api.request("POST", "/backup/db").status, 202);
+  cluster.run_for(1min);
+  EXPECT_EQ(std::ranges::count(verbs, "backup"), 1);
+  EXPECT_FALSE(database()["awaitsBackup"].is_true());
+  api.request("DELETE", "/databases/db");
+  cluster.run_for(1min);
+  EXPECT_EQ(verbs.back(), "flush");
+  EXPECT_TRUE(database()["members"].items().empty());
+}
+
+TEST_F(PostgresTest, ASwitchoverNeedsAReplicaThatStreams) {
+  elect();
+  streaming = {2};
+  cluster.run_for(5s);
+  EXPECT_EQ(api.request("POST", "/switchover/db").status, 409);
+  streaming = {1, 2};
+  cluster.run_for(5s);
+  EXPECT_EQ(api.request("POST", "/switchover/db").status, 202);
+  EXPECT_EQ(store("GET", key("failover")).status, 200);
+}
+
+TEST_F(PostgresTest, MetricsOfOneNameFollowEachOtherWithTheirLabels) {
+  facts.set("figures", *parse_json(R"({"connections": 7,
+    "replicas": [{"name": "member1", "bytes": 5}]})"));
+  elect();
+  api.request("PUT", "/databases/other",
+              R"({"image": "pg", "version": 15, "size": 256})");
+  auto page = api.request("GET", "/metrics").body;
+  EXPECT_THAT(page, HasSubstr("_connections{database=\"/db\"} 7\n"));
+  EXPECT_THAT(page, HasSubstr("{database=\"/db\",member=\"member1\"} 5\n"));
+  EXPECT_THAT(page, HasSubstr("\nagora_postgres_ready{database=\"/db\"} 0\n"
+                              "agora_postgres_ready{database=\"/other\"} 0"));
 }
 
 TEST_F(PostgresTest, AStaleIndexChangesNothing) {
@@ -259,7 +383,7 @@ TEST_F(PostgresTest, BadChangesAreRefusedAndRestartNothing) {
   elect();
   auto tasks = cluster.tasks().size();
   EXPECT_THAT(api.request("PATCH", "/databases/db", R"({"version": 16})").body,
-              HasSubstr("pg_dumpall"));
+              HasSubstr("agora-postgres dump"));
   for (const auto* body :
        {"", "[]", R"({"instances": 0})", R"({"instances": "3"})",
         R"({"instanzes": 3})", R"({"backup": "other"})",
@@ -315,6 +439,18 @@ TEST(StoredPostgres, AfterARestoreAPrimaryOnAnOlderTimelineGetsNoLock) {
   put("members/member0", R"({"state": "running", "timeline": 3})");
   EXPECT_EQ(put("leader", "member2"), "false");
   EXPECT_EQ(put("leader", "member0"), "true");
+}
+
+TEST(StoredPostgres, ARecordWithExtensionsOpensWhole) {
+  auto text = *read_text_file(
+    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-2.record", 1 << 20);
+  auto record = *postgres::database::decode(text);
+  EXPECT_TRUE(record.has_watchers());
+  EXPECT_EQ(record.app()["env"]["EXTENSIONS"].text(), "pg_trgm");
+  auto stored = *parse_json(text);
+  auto written = *parse_json(record.encode());
+  for (const auto& [key, value] : stored.members())
+    EXPECT_EQ(to_json(written[key]), to_json(value)) << key;
 }
 
 TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Configures Patroni and pgBackRest from a member's variables, and runs them.
+"""Configures Patroni from a member's variables, and runs it.
 
-The operator and Patroni call it with one of the verbs at the end of this file.
+The operator, Patroni and PostgreSQL call it with one of the verbs at the end of
+this file.
 """
-import datetime
 import glob
 import json
 import os
@@ -13,89 +13,28 @@ import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
-import time
-import urllib.parse
 from typing import Any, Callable, NoReturn
 
-import psycopg2
+import change_check
+import member_watcher
+import wal_archive
+from local_server import (BIN, DATA, LOCALE, VERSION, VOLUME, connected, env,
+                          private_file, write_durably)
+from repository import configure_pgbackrest
 
-BIN = max(glob.glob("/usr/lib/postgresql/*/bin"))
-VERSION = pathlib.Path(BIN).parent.name
-DATA = "/data/pg"
 # Replicas get this file with their clone. A restore has its source's.
 PREPARED = pathlib.Path(DATA, "agora-scope")
-BEGUN = pathlib.Path(f"/data/begun-{os.environ.get('SCOPE')}")
-env = os.environ
-
-
-def private_file(name: str, text: str) -> str:
-    with tempfile.NamedTemporaryFile("w", delete=False) as file:
-        file.write(text)
-    os.replace(file.name, f"/tmp/{name}")
-    return f"/tmp/{name}"
-
-
-def write_durably(path: pathlib.Path, text: str) -> None:
-    path.write_text(text)
-    for one in path, path.parent:
-        os.fsync(descriptor := os.open(one, os.O_RDONLY))
-        os.close(descriptor)
-
-
-def repository_options() -> dict[str, str]:
-    """Its archive lies beside restic's files, with the same password."""
-    repository = json.loads(env["REPOSITORY"])
-    url = repository["url"]
-    options = {"CIPHER_TYPE": "aes-256-cbc",
-               "CIPHER_PASS": repository["password"]}
-    if url.startswith("/"):
-        return {**options, "PATH": "/repository/agora-postgres"}
-    server = urllib.parse.urlsplit(
-        url[3:] if "://" in url else f"https://{url[3:]}")
-    if not url.startswith("s3:") or server.scheme != "https":
-        sys.exit("pgBackRest needs a directory, or S3 with HTTPS")
-    bucket, _, prefix = server.path.strip("/").partition("/")
-    if "ca_certificate" in repository:
-        options["STORAGE_CA_FILE"] = private_file(
-            "s3.pem", repository["ca_certificate"])
-    return {**options, "TYPE": "s3", "S3_URI_STYLE": "path",
-            "PATH": os.path.join("/", prefix, "agora-postgres"),
-            "S3_BUCKET": bucket, "S3_ENDPOINT": server.hostname or "",
-            "STORAGE_PORT": str(server.port or 443),
-            "S3_REGION": repository.get("region", "us-east-1"),
-            "S3_KEY": repository["access_key"],
-            "S3_KEY_SECRET": repository["secret_key"]}
-
-
-def configure_pgbackrest() -> None:
-    options = {f"REPO1_{name}": value
-               for name, value in repository_options().items()}
-    options.update(CONFIG="/dev/null", LOG_LEVEL_FILE="off", PG1_PATH=DATA,
-                   LOG_LEVEL_CONSOLE="off", PG1_SOCKET_PATH="/tmp",
-                   PG1_USER="postgres", COMPRESS_TYPE="zst",
-                   SPOOL_PATH="/tmp/spool", STANZA=env["SCOPE"])
-    env.update({f"PGBACKREST_{name}": one for name, one in options.items()})
-
-
-def pgbackrest(*words: str) -> str:
-    return subprocess.check_output(["pgbackrest", *words], text=True)
-
-
-def sql(query: str, *values: str) -> Any:
-    """The first row, if there is one."""
-    # Viewers read the logs, so no password may get there.
-    link = psycopg2.connect(host="/tmp", user="postgres", options=(
-        "-c synchronous_commit=local -c log_statement=none"
-        " -c log_min_duration_statement=-1 -c log_min_error_statement=panic"))
-    link.autocommit = True
-    cursor = link.cursor()
-    cursor.execute(query, values or None)
-    return cursor.fetchone() if cursor.description else None
+BEGUN = pathlib.Path(f"{VOLUME}/begun-{env.get('SCOPE')}")
+NOBODY = 65534
+MEMORY_MIB = int(float(env.get("MARATHON_APP_RESOURCE_MEM", "1024")))
 
 
 def discard_unfinished_data() -> None:
     """Patroni would promote an interrupted restore wherever it has stopped."""
+    # A clone gets the first of these files first, and the other last.
+    if (os.path.exists(f"{DATA}/backup_label")
+            and not os.path.exists(f"{DATA}/global/pg_control")):
+        shutil.rmtree(DATA)
     if PREPARED.exists() and PREPARED.read_text() == env["SCOPE"]:
         BEGUN.unlink(missing_ok=True)
     elif not glob.glob(f"{DATA}/*"):
@@ -106,23 +45,66 @@ def discard_unfinished_data() -> None:
         sys.exit("the volume has the data of another database")
 
 
-def run() -> NoReturn:
-    """Patroni decides everything from here on."""
-    discard_unfinished_data()
-    stored = pathlib.Path(DATA, "PG_VERSION")
-    if stored.exists() and stored.read_text().strip() != VERSION:
-        sys.exit(f"the data is not of this image's PostgreSQL {VERSION}")
+def limited_programs() -> str:
+    """A directory of PostgreSQL's programs, whose server has a memory limit.
+
+    The container's own limit would end the whole member for one large query.
+    This one makes an allocation fail, and with it only that query.
+    """
+    folder = pathlib.Path("/tmp/bin")
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
+    for program in pathlib.Path(BIN).iterdir():
+        if program.name != "postgres":
+            (folder / program.name).symlink_to(program)
+    # A quarter is for the shared buffers, and 128 MiB for all other processes.
+    kib = (MEMORY_MIB * 3 // 4 - 128) << 10
+    (folder / "postgres").write_text(
+        f'#!/bin/sh\nulimit -S -d {kib}\nexec {BIN}/postgres "$@"\n')
+    (folder / "postgres").chmod(0o755)
+    return str(folder)
+
+
+def tls_settings(host: str) -> dict[str, str]:
+    """No CA signs it. SCRAM's channel binding can authenticate the server."""
+    key, certificate = private_file("server.key", ""), "/tmp/server.crt"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+         "ec_paramgen_curve:P-256", "-nodes", "-days", "36500", "-subj",
+         "/CN=agora-postgres", "-addext", f"subjectAltName=DNS:{host}",
+         "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    return {"ssl": "on", "ssl_cert_file": certificate, "ssl_key_file": key}
+
+
+def server_settings(host: str) -> dict[str, str]:
+    settings = {
+        **tls_settings(host),
+        # A vacuum that exceeds the memory limit would never finish.
+        "autovacuum_work_mem": f"{MEMORY_MIB // 16}MB",
+        "maintenance_work_mem": f"{min(MEMORY_MIB // 8, 64)}MB",
+        # Their texts can have passwords.
+        "pg_stat_statements.track_utility": "off",
+        **json.loads(env["SETTINGS"]), "unix_socket_directories": "/tmp"}
+    libraries = settings.get("shared_preload_libraries", "").split(",")
+    settings["shared_preload_libraries"] = ",".join(dict.fromkeys(filter(
+        None, [*map(str.strip, libraries), "pg_stat_statements"])))
+    if "archive_command" in settings:
+        # pgBackRest makes no backup unless this has its name.
+        settings["archive_command"] = "agora-member pgbackrest-push %p"
+    return settings
+
+
+def patroni_config() -> dict[str, Any]:
     number = env["AGORA_INSTANCE"]
     host = f"{number}.{env['NAME']}"
     bootstrap: dict[str, Any] = {
-        "initdb": ["data-checksums", {"encoding": "UTF8"},
-                   {"locale": "C.UTF-8"}],
+        "initdb": ["data-checksums", {"encoding": "UTF8"}, {"locale": LOCALE}],
         "post_bootstrap": "agora-member prepare"}
     if "RESTORE_SCOPE" in env:
         bootstrap.update(method="archive", archive={
             "command": "agora-member restore", "no_params": True,
             "keep_existing_recovery_conf": True})
-    config = {
+    return {
         "scope": env["SCOPE"], "name": f"member{number}",
         "watchdog": {"mode": "off"}, "bootstrap": bootstrap,
         # The cluster network leads this name to the operator alone.
@@ -133,31 +115,43 @@ def run() -> NoReturn:
                                        "password": env["STORE_PASSWORD"]}},
         "postgresql": {
             "listen": "0.0.0.0:5432", "connect_address": f"{host}:5432",
-            "data_dir": DATA, "bin_dir": BIN, "pgpass": "/tmp/pgpass",
+            "data_dir": DATA, "bin_dir": limited_programs(),
+            "pgpass": "/tmp/pgpass",
             "use_unix_socket": True, "use_unix_socket_repl": True,
             "basebackup": {"checkpoint": "fast"},
             "pg_hba": ["local all all trust", "local replication all trust",
                        "host all all all scram-sha-256",
-                       "host replication replicator all scram-sha-256"],
-            "parameters": {**json.loads(env["SETTINGS"]),
-                           "unix_socket_directories": "/tmp"},
+                       "hostssl replication replicator all scram-sha-256"],
+            "parameters": server_settings(host),
             "authentication": {
                 "superuser": {"username": "postgres",
                               "password": env["SUPERUSER_PASSWORD"]},
                 "replication": {"username": "replicator",
                                 "password": env["REPLICATION_PASSWORD"]}}}}
+
+
+def run() -> NoReturn:
+    """Patroni decides everything from here on."""
+    discard_unfinished_data()
+    stored = pathlib.Path(DATA, "PG_VERSION")
+    if stored.exists() and stored.read_text().strip() != VERSION:
+        sys.exit(f"the data is not of this image's PostgreSQL {VERSION}")
+    config = private_file("patroni.yml", json.dumps(patroni_config()))
+    if os.fork() == 0:
+        member_watcher.serve()
     env["PYTHONWARNINGS"] = "ignore"
-    os.execvp("patroni",
-              ["patroni", private_file("patroni.yml", json.dumps(config))])
+    os.execvp("patroni", ["patroni", config])
 
 
 def prepare(_connection: str) -> None:
     """A restored database has these already, with its source's passwords."""
-    if not sql("select 1 from pg_roles where rolname = 'app'"):
-        sql("create role app login")
-    if not sql("select 1 from pg_database where datname = 'app'"):
-        sql("create database app owner app")
-    sql("alter role app password %s", env["APP_PASSWORD"])
+    with connected() as server:
+        if not server.value("select 1 from pg_roles where rolname = 'app'"):
+            # Test runners and migration tools make scratch databases.
+            server.rows("create role app login createdb")
+        if not server.value("select 1 from pg_database where datname = 'app'"):
+            server.rows("create database app owner app")
+        server.rows("alter role app password %s", env["APP_PASSWORD"])
     write_durably(PREPARED, env["SCOPE"])
     BEGUN.unlink()
     if "REPOSITORY" in env:
@@ -165,94 +159,17 @@ def prepare(_connection: str) -> None:
         subprocess.run(["pgbackrest", "stanza-create"])
 
 
-def restore() -> None:
-    """PostgreSQL refuses to start if the archive ends before the target."""
-    target = ["--type=time", "--target-action=promote",
-              "--target=" + datetime.datetime.fromtimestamp(
-                  float(env["RESTORE_AT"]), datetime.timezone.utc
-              ).isoformat(" ")] if "RESTORE_AT" in env else []
-    pgbackrest("restore", f"--stanza={env['RESTORE_SCOPE']}", *target)
-
-
-def list_backups() -> list[dict[str, Any]]:
-    stanzas = json.loads(pgbackrest("info", "--output=json"))
-    if stanzas[0]["status"]["code"] not in (0, 1, 2):
-        sys.exit(stanzas[0]["status"]["message"])
-    return list(stanzas[0]["backup"])
-
-
-def report() -> None:
-    archived, failed = sql(
-        "select extract(epoch from last_archived_time)::float,"
-        " extract(epoch from last_failed_time)::float from pg_stat_archiver")
-    stops = [one["timestamp"]["stop"] for one in list_backups()]
-    print(json.dumps({
-        "archivedAt": archived or 0,
-        "isFailing": (failed or 0) > (archived or 0),
-        # pgBackRest rounds down, and takes only backups before a target.
-        "firstBackup": stops[0] + 1 if stops else 0,
-        "lastBackup": stops[-1] if stops else 0}))
-
-
-def backup(keep_days: str) -> None:
-    """A full one each week, and else what has changed."""
-    pgbackrest("stanza-create")
-    has_full = any(
-        one["type"] == "full" and one["timestamp"]["stop"]
-        > time.time() - 7 * 86400 for one in list_backups())
-    pgbackrest("backup", "--start-fast", "--archive-timeout=300",
-               "--type=" + ("incr" if has_full else "full"),
-               "--repo1-retention-full-type=time",
-               f"--repo1-retention-full={keep_days}")
-    report()
-
-
-def flush() -> None:
-    """Recovery stops only at a commit after its target, so archive one."""
-    sql("select txid_current()")
-    pgbackrest("check")
-    report()
-
-
-def try_restore() -> None:
-    """Recovers the last backup in the sandbox, and reads all of its tables."""
-    place = tempfile.mkdtemp(dir=env["MESOS_SANDBOX"])
-    env["PGBACKREST_PG1_PATH"] = data = f"{place}/pg"
-    try:
-        pgbackrest("restore", "--archive-mode=off", "--type=immediate",
-                   "--target-action=promote")
-        subprocess.run(
-            [f"{BIN}/pg_ctl", "start", "--timeout=86400", "-D", data, "-o",
-             f"-c hba_file={data}/pg_hba.conf -c ident_file=/dev/null"
-             " -c listen_addresses= -c synchronous_standby_names="
-             " -c shared_buffers=32MB"], check=True)
-        while sql("select pg_is_in_recovery()")[0]:
-            time.sleep(1)
-        subprocess.run([f"{BIN}/pg_dumpall", "-h", "/tmp", "-U", "postgres"],
-                       stdout=subprocess.DEVNULL, check=True)
-    finally:
-        subprocess.run([f"{BIN}/pg_ctl", "stop", "-m", "immediate", "-D", data])
-        shutil.rmtree(place)
-
-
-def check(settings: str) -> None:
-    """What must be known before a change: see the operator's main.cpp."""
-    pathlib.Path("/tmp/postgresql.auto.conf").touch()
-    subprocess.run(
-        [f"{BIN}/postgres", "-C", "port", "-D", "/tmp",
-         "--config-file=/dev/null",
-         *(f"--{name}={one}" for name, one in json.loads(settings).items())],
-        stdout=subprocess.DEVNULL, check=True)
-    url = json.loads(env.get("REPOSITORY", "{}")).get("url", "")
-    print(json.dumps({"version": int(VERSION),
-                      "directory": url if url.startswith("/") else ""}))
-
-
 VERBS: dict[str, Callable[..., None]] = {
-    "run": run, "prepare": prepare, "restore": restore, "report": report,
-    "backup": backup, "flush": flush, "try": try_restore, "check": check}
+    "run": run, "prepare": prepare, "check": change_check.check,
+    "pgbackrest-push": wal_archive.push, "restore": wal_archive.restore,
+    "report": wal_archive.report, "backup": wal_archive.backup,
+    "flush": wal_archive.flush, "try": wal_archive.try_restore}
 
 if __name__ == "__main__":
+    # `agora run` gives a container the image's user, and initdb refuses root.
+    if os.geteuid() == 0:
+        os.setgid(NOBODY)
+        os.setuid(NOBODY)
     env.setdefault("SCOPE", "none")
     env["PATH"] += f":{BIN}"
     if "REPOSITORY" in env:

@@ -1,0 +1,68 @@
+# SPDX-FileCopyrightText: The Agora authors
+# SPDX-License-Identifier: Apache-2.0
+"""Judges a change in a container of the new image, before it is made."""
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+from local_server import BIN, LOCALE, VERSION
+from repository import check_bucket, read_repository
+
+# Tells the operator what this image can do; see database.hpp.
+EDITION = 2
+
+
+def check_settings(settings: dict[str, str]) -> None:
+    pathlib.Path("/tmp/postgresql.auto.conf").touch()
+    subprocess.run(
+        [f"{BIN}/postgres", "-C", "port", "-D", "/tmp",
+         "--config-file=/dev/null",
+         *(f"--{name}={value}" for name, value in settings.items())],
+        stdout=subprocess.DEVNULL, check=True)
+
+
+def check_installed(names: list[str]) -> None:
+    """Without its files, an extension's tables cannot even be dumped."""
+    if missing := [name for name in names if not os.path.exists(
+            f"/usr/share/postgresql/{VERSION}/extension/{name}.control")]:
+        sys.exit(f"the new image lacks {', '.join(missing)}, which the "
+                 "database uses; give --extensions or --base-image")
+
+
+def try_database(is_new: bool, extensions: list[str],
+                 settings: dict[str, str]) -> None:
+    """An extension may need a setting, and a base image may lack the locale."""
+    options = [f"--{name}={value}" for name, value in settings.items()
+               if "." in name or name == "shared_preload_libraries"]
+    with tempfile.TemporaryDirectory() as data:
+        subprocess.run(
+            [f"{BIN}/initdb", "--no-sync", "--auth=trust", "--encoding=UTF8",
+             f"--locale={LOCALE if is_new else 'C'}", data],
+            stdout=subprocess.DEVNULL, check=True)
+        for database, statements in (("postgres", ["create database app"]), (
+                "app", [f'create extension if not exists "{name}" cascade'
+                        for name in extensions])):
+            subprocess.run(
+                [f"{BIN}/postgres", "--single", "-D", data, "--fsync=off",
+                 "--exit_on_error=on", "--log_checkpoints=off", *options,
+                 database], input="\n".join(statements) + "\n", text=True,
+                stdout=subprocess.DEVNULL, check=True)
+
+
+def check(settings_text: str) -> None:
+    """The variable CHANGE has the rest, since older images take no more."""
+    settings = json.loads(settings_text)
+    change = json.loads(os.environ.get("CHANGE", "{}"))
+    check_settings(settings)
+    check_installed(change.get("installed", []))
+    if change.get("isNew") or change.get("extensions"):
+        try_database(change["isNew"], change["extensions"], settings)
+    url = read_repository().get("url", "")
+    facts = {"version": int(VERSION), "edition": EDITION,
+             "directory": url if url.startswith("/") else ""}
+    if url.startswith("s3:") and change.get("triesRepository"):
+        facts["region"] = check_bucket()
+    print(json.dumps(facts))
