@@ -31,8 +31,13 @@ result<json_array> find_backup_jobs(job_invocation& call) {
   auto app = call.api.get("/v2/apps" + id + "?embed=agora");
   if (!app)
     return app.error();
-  if (const auto& owner = (*app)["app"]["labels"][owner_label];
-      (*app)["app"]["backup"].is_null())
+  const auto& owner = (*app)["app"]["labels"][owner_label];
+  if (owner.text() == "agora-postgres")
+    return fail(errc::conflict,
+                id + " is a database, which `agora-postgres backup " + id
+                  + "` backs up. If its data is lost, "
+                  + restore_by_owner(owner.text(), id));
+  if ((*app)["app"]["backup"].is_null())
     return fail(errc::conflict,
                 id + " has no key `backup`"
                   + (owner.is_null() ? ", which names its repository"
