@@ -11,6 +11,7 @@
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 namespace agora::compose {
@@ -54,12 +55,31 @@ std::string bare_project(const std::string& dockerfile) {
          + std::to_string(port) + "']}}";
 }
 
+/// `docker build` takes a Dockerfile with -f. YAML's error would not say why
+/// `up` does not.
+void refuse_dockerfile(const node& file, const scope& in) {
+  auto parts = split_words(
+    ascii_lower(std::filesystem::path{file.text}.filename().native()), ".-_");
+  auto has = [&](const char* part) {
+    return std::ranges::count(parts, part) > 0;
+  };
+  if ((has("dockerfile") || has("containerfile")) && !has("yaml") && !has("yml")
+      && !has("json"))
+    throw refusal{{},
+                  "-f names a Compose file; to build this one, write a "
+                  "compose.yaml with `services: {web: {build: {dockerfile: "
+                    + std::string{in.shared.start_of(file.text).file} + "}}}`"};
+}
+
 std::vector<node> project_files(const model_options& options,
                                 file_loader& loader, scope in) {
-  const node dockerfile{node::string, {}, in.absolute("Dockerfile")};
+  const node dockerfile{
+    node::string, {}, in.absolute(in.shared.dockerfile_in(in.directory))};
   auto separator = in.variable("COMPOSE_PATH_SEPARATOR");
   auto files = named_files(options.files, "COMPOSE_FILE",
                            separator.empty() ? ":" : separator, in);
+  for (const auto& file : files)
+    refuse_dockerfile(file, in);
   if (!files.empty())
     return files;
   while (!add_first_present(
@@ -75,8 +95,8 @@ std::vector<node> project_files(const model_options& options,
     if (is_at_top)
       throw refusal{{},
                     "there is no compose.yaml or docker-compose.yml in this "
-                    "directory or above, and no Dockerfile here; name a file "
-                    "with -f"};
+                    "directory or above, and no Dockerfile here; write both "
+                    "with `agora new`, or name a Compose file with -f"};
     in.directory = in.absolute("..");
   }
   add_first_present(files,

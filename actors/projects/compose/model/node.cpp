@@ -87,6 +87,14 @@ bool reading::has_file(const std::string& path) const {
                     : !std::filesystem::is_directory(path, missing) && !missing;
 }
 
+std::string reading::dockerfile_in(const std::string& directory) const {
+  for (const auto* name : {"Dockerfile", "dockerfile", "Containerfile"})
+    if (directory.starts_with('/')
+        && has_file(clean_path(directory + "/" + name)))
+      return name;
+  return "Dockerfile";
+}
+
 place reading::start_of(const std::string& path) {
   auto prefix = path.starts_with(directory_ + "/") ? directory_.size() + 1 : 0;
   return {*names_.insert(path.substr(prefix)).first, 1};

@@ -74,6 +74,10 @@ public:
 
   bool has_file(const std::string& path) const;
 
+  /// The name of the Dockerfile in `directory`: the first of the usual ones
+  /// that exists, or else "Dockerfile".
+  std::string dockerfile_in(const std::string& directory) const;
+
   bool is_stored_secret(const std::string& name) const {
     return stored.contains(name)
            && stored.at(name).starts_with(placeholder_start);

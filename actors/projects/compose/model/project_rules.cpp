@@ -64,7 +64,8 @@ void add_defaults(node& service, reading& shared) {
   if (service.has("build")) {
     auto& build = service.ensure("build");
     if (!build.has("dockerfile_inline"))
-      build.ensure("dockerfile", node::string, "Dockerfile");
+      build.ensure("dockerfile", node::string,
+                   shared.dockerfile_in(build["context"].text));
     std::erase_if(build.ensure("args").members, [](const auto& argument) {
       return argument.second.kind == node::null;
     });
@@ -94,6 +95,16 @@ void add_stored_variables(variables& environment, const variables& before,
   shared.has_given_stored = true;
 }
 
+/// `x-agora.storedVariables` is no key of a definition, so it ends here.
+bool take_stored_variables_key(node& service) {
+  if (!service["x-agora"].has("storedVariables"))
+    return false;
+  auto wanted = service.ensure("x-agora").take("storedVariables");
+  drop_if_empty(service, "x-agora");
+  expect(wanted.kind == node::boolean, wanted, "true or false");
+  return wanted.json().is_true();
+}
+
 void read_service_files(node& service, const scope& in) {
   auto& shared = in.shared;
   variables own;
@@ -101,7 +112,7 @@ void read_service_files(node& service, const scope& in) {
     if (value.kind != node::null)
       own[name] = value.text;
   variables environment;
-  if (shared.is_bare)
+  if (take_stored_variables_key(service) || shared.is_bare)
     add_stored_variables(environment, {}, own, shared);
   auto files = service.take("env_file");
   for (const auto& file : files.items) {

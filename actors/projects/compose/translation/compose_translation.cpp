@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/projects/compose/translation/drafts.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/calendar/time_zone.hpp"
 
 #include <algorithm>
 
@@ -37,6 +38,24 @@ void add_agora_keys(translator::service_draft& draft) {
     if (!own[given].is_null())
       draft.fields.take(replaced);
   translator::merge_into(draft.fields, own);
+}
+
+/// Whoever sets TZ and "0 9 * * *" means 09:00 on the service's own clock.
+void add_schedule_zone(translator::service_draft& draft) {
+  auto schedule = draft.fields["schedule"];
+  auto zone = draft.fields["env"]["TZ"].text();
+  zone.erase(0, zone.starts_with(':') ? 1 : 0);
+  if (schedule.is<std::string>() && !schedule.text().starts_with('R'))
+    schedule = json_object{{"cron", schedule}};
+  if (schedule["cron"].is_null() || !schedule["timezone"].is_null()
+      || zone.empty() || zone == "UTC" || zone == "Etc/UTC")
+    return;
+  if (time_zone::find(zone))
+    draft.fields.set("schedule", schedule.set("timezone", zone));
+  else
+    draft.differs("x-agora.schedule",
+                  "it is in UTC, since TZ is no known name of a time zone",
+                  "write {cron: ..., timezone: Europe/Berlin}");
 }
 
 void let_configuration_roll(translator::service_draft& draft) {
@@ -89,6 +108,7 @@ translation translate(model project, const translation_options& options) {
     add_network(draft);
     add_mounts(draft);
     add_agora_keys(draft);
+    add_schedule_zone(draft);
     if (options.docker_rules) {
       add_image_volumes(draft);
       let_configuration_roll(draft);

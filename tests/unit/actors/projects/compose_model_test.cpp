@@ -184,6 +184,42 @@ TEST_F(ComposeModelTest, AnIncludeNeverGetsTheSecretOfAnother) {
   EXPECT_THAT(read(), HasSubstr("b/part.yaml:1: another include"));
 }
 
+TEST_F(ComposeModelTest, FindsADockerfileByItsOtherNames) {
+  for (const std::string name : {"Containerfile", "dockerfile", "Dockerfile"}) {
+    write(name, "FROM i");
+    EXPECT_EQ(read({"services", "web", "build", "dockerfile"}),
+              "'" + name + "'");
+  }
+  write("app/Containerfile", "FROM i");
+  write_web("build: app");
+  EXPECT_EQ(read({"services", "web", "build", "dockerfile"}),
+            "'Containerfile'");
+}
+
+TEST_F(ComposeModelTest, SaysHowToBuildADockerfileThatIsGivenAsAComposeFile) {
+  for (const std::string name : {"Dockerfile.prod", "ops/web.containerfile"}) {
+    write(name, "FROM i");
+    options.files = {name};
+    EXPECT_THAT(read(), HasSubstr("{build: {dockerfile: " + name));
+  }
+  write_web("user: a", options.files[0] = "dockerfile.compose.yml");
+  EXPECT_EQ(web("user"), "'a'");
+}
+
+TEST_F(ComposeModelTest, AServiceCanTakeTheStoredVariablesWithoutAnyFile) {
+  options.stored = [](const std::string&) {
+    return compose::variables{{"KEY", "stored"}, {"PORT", "1"}};
+  };
+  write(".env", "DEBUG=1");
+  write_web("environment: {PORT: 2}\n  x-agora: {storedVariables: true}");
+  EXPECT_EQ(web("environment"), "{'KEY':'stored','PORT':'2'}");
+  EXPECT_EQ(web("x-agora"), "null");
+  write_web("x-agora: {storedVariables: false}");
+  EXPECT_EQ(web("environment"), "null");
+  write_web("x-agora: {storedVariables: [KEY]}");
+  EXPECT_THAT(read(), HasSubstr("true or false"));
+}
+
 TEST_F(ComposeModelTest, CopiesOfANameOrAnImageAreLimited) {
   options.environment["A"] = std::string(size_t{20} << 20, 'a');
   write("compose.yaml",

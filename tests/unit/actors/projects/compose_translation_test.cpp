@@ -165,6 +165,23 @@ TEST_F(TranslationTest, OnlyServicesOnACommonNetworkAreAdmitted) {
   EXPECT_EQ(web("allow"), "[/]");
 }
 
+TEST_F(TranslationTest, ACronScheduleFollowsTheServicesTimeZone) {
+  const std::string tokyo = "environment: {TZ: Asia/Tokyo}, x-agora: ";
+  ASSERT_TRUE(translates(
+    {{"short", tokyo + "{schedule: '0 9 * * *'}"},
+     {"long", tokyo + "{schedule: {cron: '@daily'}}"},
+     {"named", tokyo + "{schedule: {cron: '@daily', timezone: UTC}}"},
+     {"period", tokyo + "{schedule: R//PT1H}"},
+     {"rule", "environment: {TZ: JST-9}, x-agora: {schedule: '@daily'}"}}));
+  EXPECT_EQ(at("job", "short", "schedule"),
+            "{cron:0 9 * * *,timezone:Asia/Tokyo}");
+  EXPECT_EQ(at("job", "long", "schedule.timezone"), "Asia/Tokyo");
+  EXPECT_EQ(at("job", "named", "schedule.timezone"), "UTC");
+  EXPECT_EQ(at("job", "period", "schedule"), "R//PT1H");
+  EXPECT_EQ(at("job", "rule", "schedule"), "@daily");
+  EXPECT_TRUE(says("services.rule.x-agora.schedule: it is in UTC"));
+}
+
 TEST_F(TranslationTest, AnAwaitedServiceIsAJobBetweenItsNeighbours) {
   ASSERT_TRUE(translates(
     {{"db", ""},
