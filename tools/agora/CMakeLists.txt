@@ -34,6 +34,16 @@ agora_library(tools/agora_advice
   SOURCES commands/advise/advice_view.cpp
   DEPENDS agora::actors_planning agora::tools_agora_views)
 
+# The files of `agora new`.
+agora_library(tools/agora_scaffold
+  SOURCES scaffold/app_folder.cpp scaffold/go_template.cpp
+          scaffold/node_template.cpp scaffold/procfile.cpp
+          scaffold/python_template.cpp scaffold/recipe.cpp
+          scaffold/ruby_template.cpp scaffold/scaffold.cpp
+          scaffold/static_template.cpp scaffold/versions.cpp
+  DEPENDS agora::runtime_base agora::runtime_json)
+target_compile_options(agora_tools_agora_scaffold PRIVATE ${AGORA_COLD_CODE})
+
 add_subdirectory(schema)
 
 agora_library(tools/agora_client ACTORS
@@ -111,6 +121,7 @@ agora_library(tools/agora_commands
           commands/compose/settings_release.cpp commands/compose/shim_job.cpp
           commands/compose/up_command.cpp commands/compose/upload_planner.cpp
           commands/compose/upload_sender.cpp
+          commands/new_command.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report
@@ -121,7 +132,7 @@ agora_library(tools/agora_commands
           agora::actors_projects_planner
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
           agora::actors_web_routes
-          agora::actors_planning
+          agora::actors_planning agora::tools_agora_scaffold
           agora::runtime_backup agora::runtime_isolation agora::tools_agora_advice
           agora::tools_agora_client agora::actors_projects_site agora::runtime_pattern
           agora::tools_agora_views)

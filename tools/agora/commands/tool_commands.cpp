@@ -15,6 +15,7 @@
 #include "tools/agora/commands/logs/logs_command.hpp"
 #include "tools/agora/commands/master_commands.hpp"
 #include "tools/agora/commands/network_commands.hpp"
+#include "tools/agora/commands/new_command.hpp"
 #include "tools/agora/commands/schema/schema_command.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 #include "tools/agora/commands/state_commands.hpp"
@@ -76,6 +77,7 @@ tool_commands::tool_commands() {
   notify::add_notify_commands(line, settings);
   add_import_command(line, settings);
   add_schema_command(line);
+  add_new_command(line, settings);
   compose::add_commands(line, settings, app);
   compose::add_project_commands(line, settings, app);
   line.subcommand("version", "Prints the version.").on_run([this] {

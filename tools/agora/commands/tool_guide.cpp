@@ -95,6 +95,7 @@ notify list
 notify test ops
 notify remove ops
 batch -f commands.txt --retries 2
+new --base python:3.15-slim
 compose up -d
 compose down
 compose config
@@ -278,7 +279,7 @@ void tool_commands::add_guide() {
     for (const auto& part : {settings.tenant, app.services})
       cluster_in_prompts += part.empty() ? "" : ", " + part;
     for (const auto* needs_none :
-         {"context", "login", "completion", "schema", "version"})
+         {"context", "login", "completion", "schema", "new", "version"})
       if (bad && commands[0] == needs_none && code_of(bad) == errc::not_found)
         return status{};
     return bad;
