@@ -84,7 +84,10 @@ class MatrixTest(ApiTest):
                                     token=tokens[level])
                     refused.add(operation["x-row"])
                 for level in holders if method == "GET" else ():
-                    self.call(*asked, token=tokens[level])
+                    # The victim has sent no request.
+                    self.assertEqual(
+                        self.ask(*asked, token=tokens[level]).status,
+                        404 if path.endswith("/requests/{id}") else 200)
         self.assertGreater(len(refused), 50)
 
     def test_a_tenant_reads_and_changes_nothing_of_another(self):

@@ -176,7 +176,7 @@ class SchemaTest(unittest.TestCase):
         known = set()
         rewritten(document(), lambda one: known.update(
             one.get("properties", ())) or one)
-        sources = [ROOT / "actors/projects/site/site_reader.cpp"]
+        sources = [ROOT / "tools/agora/site/site_reader.cpp"]
         for folder in ("definition", "service/codec", "job/model"):
             sources += (ROOT / "actors/frameworks" / folder).glob("*.cpp")
         taken = {key for path in sources

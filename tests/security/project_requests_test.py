@@ -116,6 +116,9 @@ class ProjectRequestsTest(ProjectsBase):
         self.assertEqual(self.version(), "2")
         self.await_stage("ENDED")
         self.assertEqual(self.traces(), ["app", "secret"])
+        self.agora("secret", "set", "left/key", stdin="rotated")
+        self.assertIn("starts anew, for a rotated secret", self.agora(
+            "project", "set", "left", "--release", token=self.token))
 
     def test_a_new_leader_makes_the_release_once(self):
         self.begin("moved")

@@ -19,6 +19,11 @@ agora_library(tools/agora_views
           agora::runtime_calendar agora::runtime_validation agora::runtime_yaml
           agora::runtime_time_zone agora::runtime_network agora::runtime_contract)
 
+# A site's files.
+agora_library(tools/agora_site
+  SOURCES site/site_reader.cpp site/site_writer.cpp
+  DEPENDS agora::actors_projects_site)
+
 # From the answers of other schedulers to a site's files.
 agora_library(tools/agora_import
   SOURCES import/import_report.cpp import/marathon_import.cpp
@@ -27,7 +32,7 @@ agora_library(tools/agora_import
           import/input_budget.cpp import/job_import.cpp import/network_import.cpp
   DEPENDS agora::actors_frameworks_job_translation
           agora::actors_discovery_decisions agora::runtime_http_client
-          agora::actors_projects_site)
+          agora::tools_agora_site)
 
 # The table of `agora advise`.
 agora_library(tools/agora_advice
@@ -134,7 +139,7 @@ agora_library(tools/agora_commands
           agora::actors_web_routes
           agora::actors_planning agora::tools_agora_scaffold
           agora::runtime_backup agora::runtime_isolation agora::tools_agora_advice
-          agora::tools_agora_client agora::actors_projects_site agora::runtime_pattern
+          agora::tools_agora_client agora::tools_agora_site agora::runtime_pattern
           agora::tools_agora_views)
 target_compile_definitions(agora_tools_agora_commands PUBLIC
   AGORA_VERSION="${PROJECT_VERSION}")
@@ -181,7 +186,7 @@ target_link_libraries(agora PRIVATE
 
 foreach(cold agora agora_tools_agora_client agora_tools_agora_commands
              agora_tools_agora_import
-             agora_tools_agora_advice agora_tools_agora_views)
+             agora_tools_agora_advice agora_tools_agora_site agora_tools_agora_views)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 agora_use_pch(agora)

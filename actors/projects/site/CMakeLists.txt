@@ -1,13 +1,12 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
 
-# A site's files, and the plan to apply them: plain C++.
+# The plan to apply definitions, and its requests: plain C++.
 agora_library(actors/projects_site
-  SOURCES master_objects.cpp site_edits.cpp site_planner.cpp
-          dependency_graph.cpp site_reader.cpp site_writer.cpp
-          running_totals.cpp key_check.cpp volume_objects.cpp
-          list_pages.cpp
-          scheduler_api.cpp scheduler_choice.cpp site_access.cpp site_applier.cpp
+  SOURCES dependency_graph.cpp key_check.cpp list_pages.cpp master_objects.cpp
+          running_totals.cpp scheduler_api.cpp scheduler_choice.cpp
+          site_access.cpp site_applier.cpp site_edits.cpp site_planner.cpp
+          volume_objects.cpp
   DEPENDS agora::actors_frameworks_service_model agora::runtime_yaml
           agora::actors_planning agora::runtime_http_client
           agora::storage_cluster agora::actors_frameworks_job_model)

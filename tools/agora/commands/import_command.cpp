@@ -4,7 +4,6 @@
 
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/projects/compose/translation/compose_translation.hpp"
-#include "actors/projects/site/site_reader.hpp"
 #include "runtime/base/utf8.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
@@ -13,6 +12,7 @@
 #include "tools/agora/import/marathon_import.hpp"
 #include "tools/agora/import/mesos_import.hpp"
 #include "tools/agora/import/network_import.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 #include <filesystem>
 #include <memory>

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/projects/site/site_writer.hpp"
+#include "tools/agora/site/site_writer.hpp"
 
 #include <string>
 #include <vector>

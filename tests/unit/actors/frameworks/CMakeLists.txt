@@ -35,7 +35,7 @@ agora_test(actors_service_test
           service/autoscale_room_test.cpp service/health_test.cpp
           service/verdict_test.cpp
   DEPENDS agora::actors_discovery_decisions
-          agora::actors_projects_site agora::tools_agora_views
+          agora::tools_agora_site agora::tools_agora_views
           agora::actors_frameworks_service_api)
 target_compile_definitions(actors_service_test PRIVATE
   AGORA_RELEASE_FIXTURES="${PROJECT_SOURCE_DIR}/tests/compatibility/releases"

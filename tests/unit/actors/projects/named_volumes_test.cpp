@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/projects/site/site_reader.hpp"
 #include "actors/projects/site/volume_objects.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "tests/unit/actors/master/sharing_fixture.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 namespace agora::test {
 

@@ -3,7 +3,6 @@
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/service/codec/definition_kind.hpp"
 #include "actors/projects/site/key_check.hpp"
-#include "actors/projects/site/site_reader.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/task_names.hpp"
@@ -16,6 +15,7 @@
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
 #include "tools/agora/output/work/service_views.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 #include <algorithm>
 #include <cstdio>

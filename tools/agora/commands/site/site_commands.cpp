@@ -4,8 +4,6 @@
 
 #include "actors/frameworks/definition/short/short_keys.hpp"
 #include "actors/projects/site/site_applier.hpp"
-#include "actors/projects/site/site_reader.hpp"
-#include "actors/projects/site/site_writer.hpp"
 #include "actors/projects/site/volume_objects.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/owned_objects.hpp"
@@ -16,6 +14,8 @@
 #include "tools/agora/commands/site/site_cluster.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
 #include "tools/agora/output/work/change_views.hpp"
+#include "tools/agora/site/site_reader.hpp"
+#include "tools/agora/site/site_writer.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -65,6 +65,8 @@ std::string names_of_update(const json_value& change) {
     // These reveal nothing, and say that something stops or starts.
     if (key == "instances" || key == "suspended")
       text += "    " + change_text(field) + "\n";
+    else if (key == "labels.compose.secrets")
+      text += "    starts anew, for a rotated secret or after a failure\n";
     else if (field["to"].is_null())
       add_changed_names(key, field["from"], removed);
     else

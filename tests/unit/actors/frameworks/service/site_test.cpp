@@ -3,13 +3,13 @@
 #include "actors/frameworks/service/api/site_codec.hpp"
 #include "actors/frameworks/service/codec/short_form.hpp"
 #include "actors/projects/site/site_planner.hpp"
-#include "actors/projects/site/site_reader.hpp"
-#include "actors/projects/site/site_writer.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/yaml/yaml_reader.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
 #include "tests/unit/actors/frameworks/service/service_fixture.hpp"
 #include "tools/agora/output/work/change_views.hpp"
+#include "tools/agora/site/site_reader.hpp"
+#include "tools/agora/site/site_writer.hpp"
 
 #include <random>
 

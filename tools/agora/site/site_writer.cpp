@@ -1,13 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/projects/site/site_writer.hpp"
+#include "tools/agora/site/site_writer.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
-#include "actors/projects/site/site_reader.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 #include <spdlog/fmt/fmt.h>
 

@@ -1,6 +1,6 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/projects/site/site_reader.hpp"
+#include "tools/agora/site/site_reader.hpp"
 
 #include "actors/frameworks/definition/service_id.hpp"
 #include "actors/frameworks/job/model/job_id.hpp"
