@@ -78,6 +78,7 @@ protected:
     return request("POST", "/agora/projects/shop/cancel" + query, {}, headers);
   }
 
+  /// Only for refusals: a change would be audited, and the node has no guard.
   http_response cancel_as(const std::string& project) {
     auto who = std::make_shared<session::Principal>();
     who->set_name("ci");
@@ -101,6 +102,26 @@ protected:
   std::set<std::string> jobs;
   bool is_migrating = false;
 };
+
+TEST_F(ProjectReleaseTest, CancellingReturnsToTheLastSuccess) {
+  release({app("web", "1")});
+  finish();
+  release({app("web", "2"), app("new", "2")}, "'jobs':[" + job("m") + "],");
+  finish();
+  EXPECT_EQ(count_by(command_of), (counts{{"2", 2}}));
+  auto cancelled = cancel().body;
+  EXPECT_EQ(cancelled["failure"].text(), "it was cancelled");
+  EXPECT_TRUE(cancelled["cancelled"].is_true());
+  EXPECT_EQ(cancelled["rolledBackBy"].number(), 3);
+  fail_over();
+  // The master's answers to the reconciliation.
+  for (const auto& entry : tasks)
+    report_health(entry.first, true);
+  finish();
+  EXPECT_THAT(states(), ElementsAre("SUCCEEDED", "FAILED", "SUCCEEDED"));
+  EXPECT_EQ(count_by(command_of), (counts{{"1", 1}}));
+  EXPECT_THAT(jobs, IsEmpty());
+}
 
 TEST_F(ProjectReleaseTest, OnlyTheNamedRunningReleaseIsCancelledAndOnlyOnce) {
   EXPECT_EQ(cancel().status, 409);
@@ -209,6 +230,26 @@ TEST_F(ProjectReleaseTest, ARollbackWithdrawsAnUploadThatNoReleaseHas) {
     get("/v2/apps/shop/web")["app"]["labels"]["compose.withdrawn/shop/conf"]
       .text(),
     "20 30");
+}
+
+TEST(ReleaseTableTest, ALargeProjectExpiresItsOwnReleasesFirst) {
+  kit::commit_queue commits;
+  commits.budget().set_memory(1);
+  release_table table{commits};
+  auto save = [&](const std::string& group, uint32_t number, size_t bytes) {
+    ReleaseRecord record;
+    record.set_group(group);
+    record.set_number(number);
+    record.set_state(ReleaseRecord::SUCCEEDED);
+    record.set_source(std::string(bytes, 'x'));
+    table.save(std::move(record));
+  };
+  for (uint32_t number = 1; number <= 3; ++number)
+    save("/blog", number, 10);
+  for (uint32_t number = 1; number <= 9; ++number)
+    save("/shop", number, size_t{4} << 20);
+  EXPECT_EQ(table.of("/blog").size(), 3U);
+  EXPECT_EQ(table.of("/shop").begin()->first, 3U);
 }
 
 TEST_F(ProjectReleaseTest, ASchedulerWithLittleMemoryNamesItsLowerLimit) {
