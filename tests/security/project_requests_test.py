@@ -119,6 +119,10 @@ class ProjectRequestsTest(ProjectsBase):
         self.agora("secret", "set", "left/key", stdin="rotated")
         self.assertIn("starts anew, for a rotated secret", self.agora(
             "project", "set", "left", "--release", token=self.token))
+        self.agora("project", "share", "left", "key", "reports")
+        self.addCleanup(self.tool, "project", "share", "left", "key")
+        self.assertFails("shared with other projects", "up", "--override",
+                         "key", "-f", self.write("2", secrets=["key"]))
 
     def test_a_new_leader_makes_the_release_once(self):
         self.begin("moved")

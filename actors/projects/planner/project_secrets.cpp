@@ -214,6 +214,27 @@ status project_secrets::check_room() const {
                 + std::to_string(limit));
 }
 
+/// Other projects get the latest version, and no rollback of this one would
+/// return theirs.
+status project_secrets::check_unshared() const {
+  if (std::ranges::all_of(plan_.changes, &secret_plan::change::is_new))
+    return {};
+  auto settings = release_.client().variables();
+  if (!settings)
+    return settings.error();
+  std::vector<std::string> errors;
+  for (const auto& change : plan_.changes)
+    if (const std::string name{secret_of(change.reference)};
+        !change.is_new
+        && !(*settings)["shares"][name.substr(name.find('/') + 1)].is_null())
+      errors.push_back(
+        join_words({"the secret", name,
+                    "is shared with other projects, so a release cannot change "
+                    "it; use `agora secret set",
+                    name + "`"}));
+  return project_.events.check(errors);
+}
+
 status project_secrets::check_foreign(const site_objects& objects) const {
   std::vector<std::string> errors;
   auto own = project_.group.substr(1);
@@ -248,6 +269,8 @@ status project_secrets::name_in(site_objects& objects,
     plan_ = std::move(*plan);
     if (auto full = check_room())
       return full;
+    if (auto refused = check_unshared())
+      return refused;
   }
   for (auto& object : objects)
     name_secrets(object.fields, project_.group, facts_, plan_);

@@ -42,6 +42,7 @@ private:
   void find_references();
   variables unreleased_secrets() const;
   status check_room() const;
+  status check_unshared() const;
   status check_foreign(const site_objects& objects) const;
 
   deployed_project& project_;
