@@ -20,10 +20,20 @@ agora_program(cluster_simulation ACTORS
 agora_program(history_simulation ACTORS
   SOURCES history_simulation.cpp
   DEPENDS agora::tests_simulation)
+agora_library(tests/simulation_requests ACTORS
+  SOURCES services/simulated_service.cpp services/requests/model_sender.cpp
+          services/requests/request_faults.cpp
+          services/requests/request_links.cpp services/requests/request_run.cpp
+          services/requests/shop_checker.cpp services/requests/shop_sources.cpp
+          services/requests/simulated_books.cpp
+          services/requests/simulated_thread.cpp
+  DEPENDS agora::actors_frameworks_job agora::actors_frameworks_service
+          agora::actors_projects_planner agora::actors_projects_requests
+          agora::tests_simulation)
 agora_program(service_simulation ACTORS
   SOURCES services/main.cpp services/managed_processes.cpp
           services/service_checker.cpp services/service_user.cpp
-          services/simulated_service.cpp services/tenant_tree.cpp
+          services/tenant_tree.cpp
           services/before_run.cpp services/drill_run.cpp
           services/project_run.cpp services/primary_run.cpp
           services/large_project_run.cpp
@@ -46,9 +56,9 @@ agora_program(service_simulation ACTORS
           agora::actors_frameworks_job agora::actors_planning
           agora::actors_backups agora::actors_notifier
           agora::actors_security_https
-          agora::tests_simulation)
+          agora::tests_simulation_requests)
 foreach(cold agora_tests_simulation cluster_simulation history_simulation
-             service_simulation)
+             agora_tests_simulation_requests service_simulation)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 
@@ -93,6 +103,10 @@ add_test(NAME service_simulation.projects
   COMMAND service_simulation --profile projects --seeds 1-4)
 add_test(NAME service_simulation.large_projects
   COMMAND service_simulation --profile large-projects --seeds 1)
+add_test(NAME service_simulation.requests
+  COMMAND service_simulation --profile requests --seeds 1-3)
+add_test(NAME service_simulation.volume_planned_twice
+  COMMAND service_simulation --profile requests --seeds 5)
 add_test(NAME service_simulation.moves
   COMMAND service_simulation --profile moves --seeds 1-5)
 add_test(NAME service_simulation.primary
@@ -104,7 +118,8 @@ add_test(NAME service_simulation.certificates
 set_tests_properties(service_simulation.before service_simulation.moves
   service_simulation.background service_simulation.certificates
   service_simulation.primary service_simulation.projects
-  service_simulation.large_projects PROPERTIES
+  service_simulation.large_projects service_simulation.requests
+  service_simulation.volume_planned_twice PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME service_simulation.drill
   COMMAND service_simulation --profile drill --seeds 41-60)

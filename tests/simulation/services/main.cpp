@@ -16,6 +16,7 @@
 #include "tests/simulation/services/moves_run.hpp"
 #include "tests/simulation/services/primary_run.hpp"
 #include "tests/simulation/services/project_run.hpp"
+#include "tests/simulation/services/requests/request_run.hpp"
 #include "tests/simulation/services/service_user.hpp"
 #include "tests/simulation/services/serving/serving_run.hpp"
 #include "tests/simulation/services/tenant_tree.hpp"
@@ -129,6 +130,8 @@ seeds::seed_result run_services(const seeds::seed_order& order) {
     return run_projects(order);
   if (order.profile == "large-projects")
     return run_large_projects(order);
+  if (order.profile == "requests")
+    return run_requests(order);
   if (order.profile == "drill")
     return run_drill(order);
   if (order.profile == "moves")
@@ -215,7 +218,7 @@ int main(int argc, char** argv) {
     "Runs the service framework on virtual time, with faults, and checks it.",
     {"calm", "faults", "chaos", "tenants", "before", "projects", "serving",
      "networks", "releases", "drill", "moves", "primary", "background",
-     "certificates", "large-projects"},
+     "certificates", "large-projects", "requests"},
     agora::simulation::run_services}
     .execute(argc, argv);
 }
