@@ -24,7 +24,7 @@ std::string project_release::signature() const {
 
 status project_release::load() {
   const auto& asked = project_.request;
-  if (!read_at_)
+  if (read_at_ == instant::min())
     read_at_ = project_.now - std::chrono::milliseconds{asked.age_ms()};
   auto all = client().list();
   if (!all)
@@ -43,6 +43,21 @@ status project_release::load() {
             .last_success())
       promoted_ = std::move(*last);
   return {};
+}
+
+status project_release::check_newest() const {
+  auto all = yields_ ? client().list() : json_value{};
+  if (!all)
+    return all.error();
+  const auto& list = (*all)["releases"].items();
+  const std::chrono::duration<double, std::milli> age{
+    (*all)["latestAgeMs"].number()};
+  if (list.empty() || age.count() <= 0 || age >= project_.now - read_at_)
+    return {};
+  return fail(errc::conflict,
+              "Release " + to_json(list.front()["number"])
+                + " was started later than this one, and may have newer "
+                  "sources; to replace it, run `up` again");
 }
 
 /// Null if the scheduler cannot keep it.
@@ -66,12 +81,12 @@ void project_release::add_origin(json_value& request) const {
   static_assert(this_release == 25, "only 0.24 refuses the keys below");
   if (secrets_.is_null())
     return;
-  const std::chrono::duration<double> age = project_.now - *read_at_;
+  const std::chrono::duration<double> age = project_.now - read_at_;
   request.set("request", signature())
     .set("source", source())
     .set("reusesSource", asked.action() == ProjectRequest::RELEASE_SETTINGS)
     .set("ageSeconds", age.count())
-    .set("yields", !project_.is_forced);
+    .set("yields", yields_);
 }
 
 json_value project_release::request_for(const site_plan& plan,

@@ -19,6 +19,9 @@ public:
   /// must not go unnoticed.
   status load();
 
+  /// Refuses now what apply() would refuse for the age of its sources.
+  [[nodiscard]] status check_newest() const;
+
   /// See site_plan::awaited.
   /// @param wanted All that `plan` was made of.
   status apply(site_plan& plan, const site_objects& wanted);
@@ -65,7 +68,8 @@ private:
   deployed_project& project_;
   /// When the sender has read the files. They must not replace a release whose
   /// command began after that.
-  std::optional<instant> read_at_;
+  instant read_at_ = instant::min();
+  bool yields_ = !project_.is_forced;
   /// Null if there is none.
   json_value latest_;
   json_value secrets_;

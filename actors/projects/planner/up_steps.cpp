@@ -179,6 +179,9 @@ private:
     }
     if (planner_->site.uploads.empty() || project.request.dry_run())
       return show_plan();
+    // Services see the files at once, whatever becomes of this request.
+    if (auto outdated = release.check_newest())
+      return outdated;
     enter(FILLING_VOLUMES);
     if (auto failed = project.change_volumes(plan_))
       return failed;

@@ -174,10 +174,14 @@ bool request_book::is_held_up(const entry& request) const {
 
 std::vector<due_step> request_book::advance(instant now) {
   std::vector<due_step> due;
-  for (auto& request : entries_)
-    if (request.machine.next_deadline() && !is_held_up(request))
-      if (auto steps = request.machine.start_step(now))
-        due.push_back({request.handle, request.owner, std::move(steps)});
+  for (auto& request : entries_) {
+    if (!request.machine.next_deadline())
+      continue;
+    if (is_held_up(request))
+      request.machine.note_delay();
+    else if (auto steps = request.machine.start_step(now))
+      due.push_back({request.handle, request.owner, std::move(steps)});
+  }
   answer_calls(now);
   forget_old(now);
   return due;

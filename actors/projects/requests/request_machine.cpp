@@ -120,6 +120,15 @@ void request_machine::cancel(const std::string& by, instant now) {
     abandon(errc::conflict, cancellation_, now);
 }
 
+void request_machine::note_delay() {
+  if (phase_ != phase::due || std::exchange(was_delayed_, true))
+    return;
+  Event event;
+  event.set_progress("waiting for another request of this project; `agora "
+                     "project cancel` ends both");
+  add(std::move(event));
+}
+
 /// It has definitions, which would otherwise be kept for minutes.
 void request_machine::close_question() {
   if (phase_ != phase::asking)

@@ -45,6 +45,9 @@ public:
     has_company_ = true;
   }
 
+  /// Tells its user once that another request holds it up.
+  void note_delay();
+
   /// @param after The last event that is not shown.
   [[nodiscard]] RequestView view(uint32_t after, bool is_for_sender) const;
 
@@ -93,6 +96,7 @@ private:
   /// Set while it is wound up.
   std::optional<Event> last_event_;
   bool has_company_ = false;
+  bool was_delayed_ = false;
   bool is_undoing_ = false;
   size_t event_bytes_ = 0;
 };

@@ -245,6 +245,11 @@ result<RequestView> request_client::take_turn(Turn& turn) {
       auto origin = leader_origin(cluster_.masters);
       if (!origin && code_of(origin.error()) != errc::unreachable)
         return origin.error();
+      // A master that leads again may have the request, with other events.
+      if (origin && std::exchange(origin_, *origin) != *origin) {
+        turn.clear_answer();
+        turn.clear_after();
+      }
       if (origin)
         signal_canceller::instance().watch(url_ = *origin + path_, key_);
       else if (!deadline || request_clock::now() >= *deadline)

@@ -49,6 +49,8 @@ private:
   std::string path_;
   /// Of the leader, with `path_`; empty while it is not known.
   std::string url_;
+  /// Of the last leader that was known.
+  std::string origin_;
   /// A laptop's steady clock stands still while it sleeps.
   std::chrono::system_clock::time_point began_
     = std::chrono::system_clock::now();

@@ -241,7 +241,9 @@ http_response list_releases(api_call& call) {
   const auto& list = releases_in(call);
   for (auto at = list.rbegin(); at != list.rend(); ++at)
     out.add(release_summary(call.view, at->second));
-  return out.finish({{"secrets", secrets_of_releases(list)}});
+  auto age = list.empty() ? 0 : call.now() - latest_release(list)->asked_at();
+  return out.finish(
+    {{"secrets", secrets_of_releases(list)}, {"latestAgeMs", age}});
 }
 
 http_response get_release(api_call& call) {
@@ -344,7 +346,9 @@ http_response release_site(api_call& call,
   // Otherwise the pipeline with the longer build would win, whatever its
   // commit.
   if (asked["yields"].is_true() && !list.empty()
-      && latest_release(list)->asked_at() > release.asked_at())
+      && latest_release(list)->asked_at() > release.asked_at()
+      // A clock that was set back must not hold up all releases.
+      && latest_release(list)->asked_at() <= call.now())
     return message_response(
       409, "Release " + std::to_string(list.rbegin()->first)
              + " was started later than this one, and may have newer sources; "
