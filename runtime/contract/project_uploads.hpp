@@ -25,8 +25,8 @@ inline constexpr bool is_request_id(std::string_view id) {
               == std::string_view::npos;
 }
 
-/// With this and an upload's directory as its arguments, `agorad` is that
-/// child. Its standard input has the ProjectUpload.
+/// With this, an upload's directory and the master's process id as its
+/// arguments, `agorad` is that child. Its standard input has the ProjectUpload.
 inline constexpr std::string_view sender_flag = "--project-sender";
 
 /// In that directory: what the child prints, and all that it may write besides.

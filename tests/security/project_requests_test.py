@@ -51,6 +51,18 @@ class ProjectRequestsTest(ProjectsBase):
     def start_up(self, file, *flags):
         return self.start(BIN / "agora", "up", "-f", file, *flags)
 
+    def start_upload(self):
+        return self.start(
+            "curl", "-sS", "--cacert", self.cluster.ca_file, "--oauth2-bearer",
+            self.token, "-T", self.write("1"), "-w", "%{http_code}",
+            f"https://{self.master}/agora/v1/projects/{self.name}"
+            "?request=build0042")
+
+    @staticmethod
+    def children_of(pid):
+        return [child for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
+                for child in (task / "children").read_text().split()]
+
     def call(self, method, path="", token=None):
         status, body = self.http(self.master, method, self.route + path,
                                  token or self.token)
@@ -58,7 +70,7 @@ class ProjectRequestsTest(ProjectsBase):
 
     def await_stage(self, stage):
         return eventually(lambda: [
-            request for request in self.call("GET")[1]["requests"][-1:]
+            request for request in self.call("GET")[1].get("requests", [])[-1:]
             if request["stage"] == stage])[0]
 
     def traces(self):
@@ -200,14 +212,9 @@ class ProjectRequestsTest(ProjectsBase):
 
     def test_an_upload_is_followed_and_cancelled_by_its_id(self):
         self.begin("sent")
-        curl = self.start(
-            "curl", "-sS", "--cacert", self.cluster.ca_file, "--oauth2-bearer",
-            self.token, "-T", self.write("1"), "-w", "%{http_code}",
-            f"https://{self.master}/agora/v1/projects/sent?request=build0042")
+        curl = self.start_upload()
         master = self.cluster.process("master1").pid
-        children = [
-            child for task in pathlib.Path(f"/proc/{master}/task").iterdir()
-            for child in (task / "children").read_text().split()]
+        children = self.children_of(master)
         self.assertEqual(
             [os.readlink(f"/proc/{child}/exe") for child in children],
             [os.readlink(f"/proc/{master}/exe")])
@@ -218,4 +225,24 @@ class ProjectRequestsTest(ProjectsBase):
         events = self.call("GET", "/build0042?after=2")[1]["events"]
         self.assertEqual(events[0], {"number": 3, "stage": "INSPECTING"})
         self.assertEqual(events[-1]["failure"]["code"], "conflict")
+        self.assertEqual(self.traces(), [])
+        self.assertEqual(self.call("DELETE", "/build0042")[0], 409)
+
+    def test_a_crash_ends_an_upload_and_a_later_cancellation_is_whole(self):
+        self.begin("orphan")
+        self.start_upload()
+        [child] = self.children_of(self.cluster.process("master1").pid)
+        self.begin("again")
+        sender = self.start_up(self.write("1", secrets=["key"]),
+                               "--timeout", "60s")
+        # It tells this after the secret.
+        self.assertTrue(any("pulling" in line for line in sender.stdout))
+        self.cluster.kill("master1")
+        eventually(lambda: not os.path.exists(f"/proc/{child}/exe"))
+        self.cluster.start("master1")
+        self.cluster.await_ready()
+        self.setUp()
+        self.await_stage("INSPECTING")
+        self.agora("project", "cancel", "again")
+        self.assertEqual(sender.wait(timeout=100), 1)
         self.assertEqual(self.traces(), [])

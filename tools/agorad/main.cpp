@@ -25,8 +25,8 @@ int main(int argc, char** argv) {
   if (argc == 2 && argv[1] == web::drill_worker_flag)
     return web::run_drill_worker();
   own_software() = dated_version("agorad");
-  if (argc == 3 && argv[1] == uploads::sender_flag)
-    return compose::send_upload(argv[2]);
+  if (argc == 4 && argv[1] == uploads::sender_flag)
+    return compose::send_upload(argv[2], argv[3]);
   command_line line{"agorad", "Runs a node of an Agora cluster."};
 
   setup::setup_settings machine;

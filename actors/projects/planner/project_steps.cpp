@@ -30,7 +30,27 @@ step_report project_steps::advance(instant now) {
   // A copy, since it replaces itself.
   auto next = step{next_}();
   answer.Clear();
+  tell_traces();
   return {std::move(next), project.events.take()};
+}
+
+void project_steps::tell_traces() {
+  const auto& made = project.traces;
+  auto count = made.volumes.size() + made.secrets.size();
+  if (count <= std::exchange(told_traces_, count))
+    return;
+  auto& told = *project.events.add().mutable_traces();
+  told.set_released_at(release.latest_time());
+  told.mutable_volumes()->Add(made.volumes.begin(), made.volumes.end());
+  told.mutable_secrets()->Add(made.secrets.begin(), made.secrets.end());
+}
+
+void project_steps::adopt_traces() {
+  const auto& former = project.request.traces();
+  if (former.released_at() != release.latest_time())
+    return;
+  project.traces.volumes = {former.volumes().begin(), former.volumes().end()};
+  project.traces.secrets = {former.secrets().begin(), former.secrets().end()};
 }
 
 void project_steps::enter(Stage stage) {

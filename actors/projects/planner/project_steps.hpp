@@ -43,6 +43,9 @@ protected:
 
   virtual step_result begin() = 0;
 
+  /// Once the releases are loaded: takes over what earlier leaders have made.
+  void adopt_traces();
+
   void enter(Stage stage);
 
   /// Goes on with `then` in a step of its own, so that a cancellation can come
@@ -82,6 +85,7 @@ protected:
   Answer answer;
 
 private:
+  void tell_traces();
   step_result look_at_deployment(const std::string& id, instant began,
                                  instant deadline, const step& then);
   step_result remove_jobs(bool undoes);
@@ -90,6 +94,7 @@ private:
 
   step next_ = std::bind_front(&project_steps::begin, this);
   Stage stage_ = PLANNING;
+  size_t told_traces_ = 0;
   std::optional<instant> awaits_agent_since_;
   /// When the awaited deployment was first seen to have ended.
   std::optional<instant> deployed_at_;

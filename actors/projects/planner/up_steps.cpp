@@ -36,6 +36,7 @@ private:
     planner_ = std::make_unique<up_planner>(project, release);
     if (auto failed = release.load())
       return failed;
+    adopt_traces();
     if (auto failed = project.load())
       return failed;
     const auto& asked = project.request;

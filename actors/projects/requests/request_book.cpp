@@ -131,6 +131,10 @@ void request_book::serve(const list_call& call, instant now) {
         || (!call.id.empty() && request.id != call.id))
       continue;
     is_known = true;
+    if (call.canceller && request.machine.has_ended() && !call.id.empty())
+      return call.reply(fail(errc::conflict,
+                             "this request has ended; `agora "
+                             "project cancel` ends its release"));
     if (call.canceller && request.machine.has_ended())
       continue;
     if (call.canceller)

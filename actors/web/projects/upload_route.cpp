@@ -18,6 +18,7 @@
 #include <fstream>
 #include <mutex>
 #include <set>
+#include <unistd.h>
 
 namespace agora::web {
 
@@ -89,10 +90,10 @@ http_response run_sender(const planning::ProjectUpload& wish,
   constexpr uint64_t unpacked_bytes_limit = uint64_t{1} << 30;
   auto removes = wish.removes();
   // The link still names this program after an upgrade has replaced its file.
-  host_program up{
-    {"/proc/self/exe", std::string{uploads::sender_flag}, directory},
-    std::move(variables),
-    wish.SerializeAsString()};
+  host_program up{{"/proc/self/exe", std::string{uploads::sender_flag},
+                   directory, std::to_string(::getpid())},
+                  std::move(variables),
+                  wish.SerializeAsString()};
   for (const auto* name : {"HOME=", "TMPDIR="})
     up.environment.push_back(name + (directory / uploads::files).string());
   // A build, the release and its rollback each have that time.
@@ -174,8 +175,9 @@ public:
     if (owners_.size() >= uploads_limit
         || owners_.count(owner) >= limit_of_owner
         || !lane_.post(std::move(job)))
-      return coded_error(fail(errc::limit_reached,
-                              "too many uploads are running on this master"));
+      return coded_error(
+        fail(errc::limit_reached, "too many uploads are running: at most 8 on "
+                                  "a master, and 4 of a tenant or project"));
     owners_.insert(std::move(owner));
     return mesos::answered();
   }

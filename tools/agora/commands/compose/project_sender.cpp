@@ -106,6 +106,8 @@ status project_sender::confirm(const Question::Confirm& asked) {
 status project_sender::print(const Event& event) {
   auto content = event;
   content.clear_number();
+  if (event.has_traces())
+    *request.mutable_traces() = event.traces();
   if (event.has_plan())
     plan = event.plan();
   if (!printed_.insert(sha256_of(content.SerializeAsString())).second)

@@ -39,7 +39,7 @@ status explain_failure(release_client& releases, const json_value& release,
     = is_running ? release["waitsFor"].text() : release["failure"].text();
   if (release["rolledBackBy"].is_null()) {
     std::fputs(runs_view(release).c_str(), stderr);
-    if (seen)
+    if (seen && !release["cancelled"].is_true())
       return seen;
     return is_running
              ? fail(errc::timeout,

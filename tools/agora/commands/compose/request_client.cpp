@@ -132,9 +132,14 @@ private:
     turn.set_after(UINT32_MAX);
     // The leader cleans up alone. Waiting for it spares the next command that.
     for (auto until = request_clock::now() + turn_timeout;
-         !url_.empty() && request_clock::now() < until;)
-      if (auto view = post_turn(url_, turn); !view || view->stage() == ENDED)
-        break;
+         !url_.empty() && request_clock::now() < until;) {
+      auto view = post_turn(url_, turn);
+      if (view && view->stage() != ENDED)
+        continue;
+      if (view && view->is_cancelled())
+        std::fputs("agora: cancelled\n", stderr);
+      break;
+    }
     const int signal = last_signal;
     std::signal(signal, SIG_DFL);
     std::raise(signal);

@@ -10,6 +10,9 @@
 
 #include "agora/planning/uploads.pb.h"
 
+#include <sys/prctl.h>
+
+#include <csignal>
 #include <cstdlib>
 #include <fcntl.h>
 #include <filesystem>
@@ -64,7 +67,12 @@ status send_wish(const planning::ProjectUpload& wish,
 
 } // namespace
 
-int send_upload(const std::string& directory) {
+int send_upload(const std::string& directory, const std::string& master) {
+  // A master that starts again empties the directory. This process would then
+  // release the project without its files.
+  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0
+      || std::to_string(::getppid()) != master)
+    return static_cast<int>(tool_exit::failed);
   const std::filesystem::path place{directory};
   const unique_fd output{::open((place / uploads::output).c_str(),
                                 O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
