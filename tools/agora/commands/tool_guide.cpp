@@ -54,6 +54,7 @@ up --wait
 down -p shop --volumes
 project releases shop
 project rollback shop --wait
+project cancel shop --wait
 project list
 project remove staging --dry-run
 project set shop TAG=2 DB_PASSWORD
