@@ -312,11 +312,12 @@ TEST_F(RequestBookTest, ARemovalCancelsEarlierRequestsAndRunsAlone) {
   EXPECT_EQ(steps["earlier"]->undoes, true);
   EXPECT_EQ(steps["elsewhere"]->undoes, std::nullopt);
   EXPECT_EQ(steps["down"]->steps, 0);
+  EXPECT_TRUE(last_event("down").has_progress());
   pass(10s);
   EXPECT_EQ(steps["down"]->steps, 1);
-  answer("down", 2);
-  EXPECT_EQ(steps["later"]->steps, 0);
   answer("down", 3);
+  EXPECT_EQ(steps["later"]->steps, 0);
+  answer("down", 4);
   EXPECT_EQ(steps["later"]->steps, 1);
 }
 
