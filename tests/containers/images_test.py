@@ -137,11 +137,9 @@ class ImagesTest(ContainerTest):
     def test_bad_images_fail_with_the_reason(self):
         self.assertFails(f"oci:{self.files}/none", "no such file")
         self.assertFails(self.layout("dots", [entry("../../escaped")]), '".."')
-        for name, bad in (
-            ("soft", link("up", "../../..")),
-            ("hard", link("up", "../x", tarfile.LNKTYPE)),
-        ):
-            self.assertFails(self.layout(name, [bad]), "link out of the image")
+        self.assertFails(
+            self.layout("hard", [link("up", "../x", tarfile.LNKTYPE)]),
+            "link out of the image")
         image = self.layout("damaged", [entry("file", os.urandom(2 << 20))])
         layer = max(
             (self.files / "damaged/blobs/sha256").iterdir(), key=os.path.getsize

@@ -56,13 +56,11 @@ status copy_layer_data(archive* from, archive* to,
 status check_layer_entry(archive_entry* entry) {
   auto name = entry_path(archive_entry_pathname(entry));
   auto hard_link = entry_path(archive_entry_hardlink(entry));
-  auto link = entry_path(archive_entry_symlink(entry));
   auto about = "a layer's entry " + quoted_excerpt(name.native());
   if (std::ranges::count(name, "..") > 0)
     return fail(errc::invalid_argument, about + " has \"..\" in its name");
-  auto target = (name.relative_path().parent_path() / link).lexically_normal();
-  if (std::ranges::count(hard_link, "..") > 0
-      || std::ranges::count(target, "..") > 0)
+  // A symbolic link may lead anywhere: it is followed only within the root.
+  if (std::ranges::count(hard_link, "..") > 0)
     return fail(errc::invalid_argument,
                 about + " is a link out of the image's root");
   return {};
