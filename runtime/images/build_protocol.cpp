@@ -2,10 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/images/build_protocol.hpp"
 
+#include "runtime/base/digits.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/sha256_stream.hpp"
 
 #include <array>
+#include <set>
 #include <unistd.h>
 
 namespace agora::images {
@@ -28,6 +30,17 @@ bool pass_all(Call call, int stream, Byte* bytes, size_t size) {
 
 std::string base_image_name(const std::string& reference) {
   return encode_hex(sha256_of(reference));
+}
+
+std::vector<uint32_t> tcp_ports_of(const json_value& configuration) {
+  std::set<uint32_t> ports;
+  for (const auto& [name, empty] :
+       configuration["config"]["ExposedPorts"].members())
+    if (auto port = leading_number<uint32_t>(name);
+        port > 0 && port <= UINT16_MAX
+        && (name.ends_with("/tcp") || name.find('/') == std::string::npos))
+      ports.insert(port);
+  return {ports.begin(), ports.end()};
 }
 
 bool write_message(int stream, const json_value& message) {

@@ -248,9 +248,7 @@ class CostsTest(unittest.TestCase):
             self.cost(engine, "down", "tuned")
 
     def test_builds(self):
-        internet.publish_image(
-            self.site, "base", list(large_layer("base")), platform={
-                "history": [{"created": "2026-01-01T00:00:00Z"}] * 2})
+        internet.publish_image(self.site, "base", list(large_layer("base")))
         for version in range(ROUNDS + 1):
             for engine in self.agora, self.docker:
                 project = json.loads(runners.project("", "1"))

@@ -56,14 +56,12 @@ def own_registry(folder):
 @contextlib.contextmanager
 def served(folder):
     """Yields a registries.conf that leads the public names to a registry."""
-    # Without a history, buildah fails at a step that adds no layer.
-    history = {"history": [{"created": "2026-01-01T00:00:00Z"}] * 2}
     with own_registry(folder):
         for name, recipe in ("python:3-slim", python), ("redis:7", redis):
             layer, config = recipe()
             layout = images.write_layout(
-                folder / recipe.__name__, layer, platform=history,
-                Env=["PATH=/usr/bin:/bin"], **config)
+                folder / recipe.__name__, layer, Env=["PATH=/usr/bin:/bin"],
+                **config)
             images.copy(layout, f"docker://{ADDRESS}/library/{name}")
         (folder / "registries.conf").write_text(SETTINGS)
         yield folder / "registries.conf"

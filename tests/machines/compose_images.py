@@ -30,8 +30,6 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   echo "host all all all scram-sha-256" >>"$PGDATA/pg_hba.conf"
 fi
 """
-# buildah needs this of a base image, with one entry for each layer.
-HISTORY = {"history": [{"created": "2026-01-01T00:00:00Z"}] * 2}
 RUN = b'exec "$@"\n'
 APP = {
     "bin/sql": """export PGPASSWORD=$(cat /run/secrets/password)
@@ -84,4 +82,4 @@ def publish(cluster):
         *(entry(name, f"#!/bin/sh -e\n{text}\n".encode())
           for name, text in APP.items())],
         Env=[f"PATH=/usr/bin:/bin:{home}/bin"],
-        Cmd=["httpd", "-f", "-p", "80", "-h", "/srv"], platform=HISTORY)
+        Cmd=["httpd", "-f", "-p", "80", "-h", "/srv"])

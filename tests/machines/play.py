@@ -189,7 +189,8 @@ def play_all(top, options):
         (top / release).mkdir()
         for program in PROGRAMS:
             shutil.copy(source / program, top / release)
-        for program in source.glob("agora-postgres"):
+        for program in (*source.glob("agora-postgres"),
+                        *source.glob("agora-buildkit")):
             shutil.copy(program, top / release)
     pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
     try:

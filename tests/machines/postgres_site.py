@@ -10,7 +10,7 @@ import shutil
 import tarfile
 
 import internet
-from compose_images import HISTORY, ROOT
+from compose_images import ROOT
 from host import HERE, REGISTRY, until
 from images import entry, link
 from real_images import directory, files, programs
@@ -39,8 +39,7 @@ def publish_base(cluster):
                      if path.is_dir()
                      else entry(name, path.read_bytes(), mode=mode))
     internet.publish_image(cluster, "patroni", layer, has_base=False,
-                           Env=["PATH=/usr/bin:/bin"],
-                           platform={"history": HISTORY["history"][:1]})
+                           Env=["PATH=/usr/bin:/bin"])
 
 
 def publish_old_base(cluster):
@@ -73,7 +72,7 @@ def publish_old_base(cluster):
     internet.publish_image(
         cluster, "patroni-15",
         [*{one[0].name: one for one in layer}.values()],
-        Env=["PATH=/usr/bin:/bin"], platform=HISTORY)
+        Env=["PATH=/usr/bin:/bin"])
 
 
 def mount_repository(cluster, host):

@@ -10,7 +10,7 @@ import subprocess
 import compose_images
 import internet
 from compose_case import Store, seconds_of
-from compose_images import HISTORY, ROOT
+from compose_images import ROOT
 from host import REGISTRY
 from outages import RETRIED_AFTER, lose
 from real_images import files, programs
@@ -110,7 +110,7 @@ def publish_django(cluster):
     internet.publish_image(
         cluster, "django",
         [*programs(ROOT, python, *modules), *files(ROOT, paths - modules)],
-        Env=["PATH=/usr/bin:/bin"], platform=HISTORY)
+        Env=["PATH=/usr/bin:/bin"])
 
 
 class Site(Store):

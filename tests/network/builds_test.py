@@ -43,14 +43,9 @@ RUN false
 """
 
 
-def publish(site, name, *layers):
-    internet.publish_image(site, name, *layers, platform={"history": [
-        {"created": "2026-01-01T00:00:00Z"}] * (1 + len(layers))})
-
-
 def publish_base(site):
     internet.start_registry(site)
-    publish(site, "base")
+    internet.publish_image(site, "base")
 
 
 class BuildsTest(unittest.TestCase):
@@ -107,7 +102,7 @@ class BuildsTest(unittest.TestCase):
             "agora up --images-from staging", 4))
         self.type("agora up -p staging --wait")
         self.write({"index.html": "untested"})
-        self.assertNotIn("STEP", self.type(
+        self.assertNotIn("building", self.type(
             "agora up --images-from staging --domain prod.example --wait"))
         self.assertEqual(self.page(), "tested")
         self.type("agora down -v; agora down -v -p staging")
@@ -118,7 +113,7 @@ class BuildsTest(unittest.TestCase):
             ".dockerignore": "Dockerfile\n.*\n**/*.log\nlib\n!lib/*/kept",
             "a/b.log": "", "lib/x/kept": "", "lib/y/lost": ""})
         os.symlink("/etc/hostname", self.directory / "link")
-        self.assertIn("STEP 2/5: COPY", self.type(
+        self.assertIn("[2/2] COPY . /www", self.type(
             "agora up --domain shop.example --wait"))
         self.assertEqual(self.page(), "one")
         files = "agora exec /shop/web -- find /www -type f"
@@ -126,7 +121,7 @@ class BuildsTest(unittest.TestCase):
                          {"/www/index.html", "/www/old", "/www/lib/x/kept"})
 
         again = self.type("touch index.html; echo x >c.log; agora up --wait")
-        self.assertNotIn("STEP", again)
+        self.assertNotIn("building", again)
         self.assertIn("nothing to change", again)
         self.assertIn("sent 1 file, 3 bytes", self.type(
             "printf two >index.html; rm old; agora up --wait"))
@@ -135,7 +130,8 @@ class BuildsTest(unittest.TestCase):
 
         self.write({"Dockerfile": SERVER + "RUN echo no such | rev; exit 3"})
         self.assertRegex(self.type("agora up --wait", 1),
-                         "(?s)hcus on.*web: buildah has failed; nothing was")
+                         r"(?s)hcus on.*6 \| >>> RUN echo no such.*"
+                         "web: .*exit code: 3; nothing was")
         self.assertEqual(self.page(), "two")
         self.assertNotIn("up.", self.type("agora job list"))
 
@@ -151,6 +147,21 @@ class BuildsTest(unittest.TestCase):
         self.assertIn("httpsOnly: true", self.type("cat ../file"))
         self.type("agora up --domain none --wait")
         self.type("curl -sf -H 'Host: shop.example' 127.0.0.1:8000", 22)
+
+    def test_a_port_is_chosen_once_among_several(self):
+        self.enter("ports", {"Dockerfile": SERVER + "EXPOSE 81 53/udp",
+                             "index.html": "served"})
+        self.assertIn("(81, 8080); choose one with --port", self.type(
+            "agora up --domain ports.example", 2))
+        self.assertNotIn("/ports/", self.type("agora app list"))
+        self.assertNotIn("building", self.type(
+            "agora up --domain ports.example --port 8080 --wait"))
+        self.assertEqual(self.page(), "served")
+        self.assertIn("nothing to change", self.type("agora up"))
+        self.assertRegex(self.type(
+            "agora up --port none; agora app show /ports/web -o json"),
+            'containerPort": ?8080')
+        self.type("agora down")
 
     def test_stages_arguments_secrets_and_caches_work_without_root(self):
         build = {"context": "app", "target": "chosen", "args": ["WORD"],
@@ -194,6 +205,9 @@ class BuildsTest(unittest.TestCase):
              lambda: self.type("curl -sf 127.0.0.1:5000/v2/ || :"))
         self.type("skopeo copy --dest-tls-verify=false "
                   f"docker://{REGISTRY}/base docker://127.0.0.1:5000/base")
+        digest = self.type("skopeo inspect --format {{.Digest}} "
+                           f"docker://{REGISTRY}/base").strip()
+        self.type(f"sed -i 's#/base$#/base:tag@{digest}#' Dockerfile")
         for name in "host", "plain", "none":
             keys = {} if name == "plain" else {"network": name}
             self.write({"compose.yaml": {"services": {"web": {
@@ -232,19 +246,56 @@ class BuildsTest(unittest.TestCase):
         self.type("for name in plain host long; do agora app destroy /own/$name"
                   " --force; agora job destroy /own/$name --force; done")
 
-    def test_a_step_with_a_bind_mount_sees_each_edit(self):
+    def test_an_edit_repeats_only_the_steps_that_read_it(self):
         self.enter("bound", {"note": "kept", "Dockerfile": SERVER.replace(
-            "COPY . /www", "RUN --mount=type=bind,target=/in,rw "
+            "COPY . /www", "RUN echo wols | rev\n"
+            "RUN --mount=type=bind,target=/in,rw "
             "cp -r /in /www; echo spoilt >/in/note")})
         for page in "one", "two":
             self.write({"index.html": page})
-            self.type("agora up --domain bound.example --wait")
+            # Neither its size nor its time shows the edit.
+            os.utime(self.directory / "index.html", (0, 0))
+            said = self.type("agora up --domain bound.example --wait")
             self.assertEqual(self.page() + self.page("note"), page + "kept")
+            self.assertEqual("slow" in said, page == "one")
+        self.type("agora down")
+
+    def test_services_share_a_build_that_gets_only_the_files_it_names(self):
+        self.enter("twins", {
+            "Dockerfile": f"{BASE}\nCOPY page /\nRUN echo ecno | rev",
+            "page": "one", "compose.yaml": {"services": {
+                name: {"build": ".", "scale": 0} for name in "ab"}}})
+        said = self.type("truncate -s 2G video; agora up")
+        self.assertEqual([said.count(words) for words in (
+            "building", "sent 1 file, 3 bytes", "once")], [1, 1, 1])
+        again = self.type("touch unnamed; agora up")
+        self.assertNotIn("building", again)
+        self.assertIn("nothing to change", again)
+        self.type("agora down")
+
+    def test_a_url_is_read_each_time_and_a_base_only_on_request(self):
+        self.enter("fetch", {"served/page": "one"})
+        internet.publish_image(self.site, "moving")
+        self.write({"Dockerfile": SERVER.replace("/base", "/moving").replace(
+            "COPY . /www", f"ARG URL=http://{self.host.address}:8001/page\n"
+            "ADD $URL /www/index.html"), "compose.yaml": {"services": {"web": {
+                "build": {"network": "host"}, "expose": [8080],
+                "stop_grace_period": "0s"}}}})
+        self.type("/usr/bin/python3 -m http.server -d served 8001 "
+                  ">../logs/served 2>&1 &")
+        wait("it listens", lambda: self.type("curl -s 127.0.0.1:8001 || :"))
+        self.type("agora up --wait --domain fetch.example")
+        internet.publish_image(self.site, "moving", [images.entry("www/new")])
+        self.type("printf second >served/page; agora up --wait")
+        self.assertEqual(self.page(), "second")
+        self.type("agora exec /fetch/web -- test ! -e /www/new; "
+                  "agora up --wait --pull; "
+                  "agora exec /fetch/web -- ls /www/new")
         self.type("agora down")
 
     def test_the_builder_sees_no_hidden_path(self):
         self.enter("peek", {"Dockerfile": BASE})
-        self.assertNotIn("buildah", self.type(
+        self.assertNotIn("runc", self.type(
             "agora run --image builder.agora.invalid/buildah "
             "-- ls /usr/share/doc"))
 
@@ -275,15 +326,16 @@ class BuildsTest(unittest.TestCase):
     def test_a_registry_that_is_down_starts_no_build(self):
         self.enter("outage", {"Dockerfile": BASE, "compose.yaml": {"services": {
             "web": {"build": ".", "image": "localhost:1/web", "scale": 0}}}})
-        self.assertNotIn("STEP", self.type("agora up --wait"))
+        self.assertNotIn("building", self.type("agora up --wait"))
         self.type("agora down")
 
     def test_bad_input_is_refused_before_any_upload(self):
-        self.enter("large", {"Dockerfile": BASE, "videos/a": "", "src/a": ""})
-        self.assertIn("EXPOSE", self.type("agora up --domain a.example", 2))
+        self.enter("large", {"Dockerfile": SERVER, "videos/a": "", "src/a": ""})
         said = self.type("truncate -s 2G videos/a; agora up", 1)
         self.assertRegex(said, r"more than 1 GiB.*videos \(2 GiB\)")
-        self.assertNotIn("building", said)
+        self.assertNotIn("sent", said)
+        self.write({"Dockerfile": "# syntax=example.com/other\n" + SERVER})
+        self.assertIn("only docker/dockerfile", self.type("agora up", 1))
         self.write({".dockerignore": "videos", "Dockerfile": SERVER})
         self.assertIn("is no name", self.type("agora up --domain 'a b'", 2))
 
@@ -310,7 +362,7 @@ class BuildsTest(unittest.TestCase):
         self.write({"index.html": "unused", "compose.yaml": {"services": {
             "a": {"build": "."},
             "b": {"build": {"dockerfile_inline": f"{BASE}\nRUN false"}}}}})
-        self.assertIn("b: buildah has failed",
+        self.assertIn("b: failed to solve",
                       self.type("agora up --domain none", 1))
         unused, = self.kept_images() - named
         wait("it is removed", lambda: unused not in self.kept_images())
@@ -324,7 +376,7 @@ class BuildsTest(unittest.TestCase):
         self.write({"Dockerfile": f"{BASE}\nRUN echo begun; sleep 901"})
         self.type(": >../cut.log; "
                   "agora up >../cut.log 2>&1 & echo $! >../cut.pid")
-        wait("it runs", lambda: "\nbegun" in self.type("cat ../cut.log"))
+        wait("it runs", lambda: " begun\n" in self.type("cat ../cut.log"))
         self.type(f"kill -{signal} $(cat ../cut.pid)")
         wait("up has ended", lambda: not self.type(
             "ps -o stat= -p $(cat ../cut.pid) | grep -v Z || :"))
@@ -342,7 +394,7 @@ class BuildsTest(unittest.TestCase):
             wait("the builder has ended", lambda: not builders())
         self.cancel_build("KILL")
         # A zombie would keep the builder from ending by itself.
-        wait("buildah is reaped", lambda: "buildah" not in self.type(
+        wait("it is reaped", lambda: "agora-buildkit" not in self.type(
             "ps ax -o comm"))
         self.assertIn("job /gone/up.", self.type("agora down --dry-run"))
         self.assertTrue(builders())
@@ -352,7 +404,6 @@ class BuildsTest(unittest.TestCase):
     def test_an_interrupted_build_ends_and_spoils_no_later_one(self):
         self.enter("cut", {})
         self.cancel_build("KILL")
-        # After this failure, buildah leaves its container in the cache.
         self.write({"Dockerfile": f"{BASE}\nRUN true\nNONSENSE x"})
         self.type("agora up", 1)
         self.write({"Dockerfile": SERVER, "index.html": "whole"})
@@ -371,17 +422,21 @@ class BuildsTest(unittest.TestCase):
         self.assertEqual(self.type("cat page"), "kept")
         self.type("agora app destroy /stored --wait")
 
-    def test_a_cache_beyond_the_limit_is_removed(self):
-        self.enter("hoard", {"Dockerfile": SERVER + """RUN \\
+    def test_a_cache_beyond_the_limit_is_trimmed(self):
+        self.enter("hoard", {"kept": "kept", "Dockerfile": SERVER + """RUN \\
             --mount=type=cache,target=/c \\
             head -c 40000000 /dev/zero >/c/hoard"""})
         self.type("agora up")
         wait("it is gone", lambda: not self.type(
             "find /srv/data/local -name hoard 2>/dev/null || :"))
+        self.write({"Dockerfile": SERVER})
+        wait("the rest has returned", lambda: not self.type(
+            "find /srv/data/local -name build-cache 2>/dev/null || :"))
+        self.assertIn("sent 1 file,", self.type("agora up"))
 
     def test_an_app_with_a_volume_gets_an_image_that_must_be_flattened(self):
-        publish(self.site, "odd", [images.link("lnk", "tmp")],
-                [images.entry("lnk/file")])
+        internet.publish_image(self.site, "odd", [images.link("lnk", "tmp")],
+                               [images.entry("lnk/file")])
         self.enter("odd", {
             "Dockerfile": SERVER.replace("/base", "/odd"), "compose.yaml": {
                 "services": {"web": {"build": ".", "volumes": ["d:/data"]}},

@@ -148,14 +148,15 @@ class KeptImagesTest(unittest.TestCase):
         # One build for each release: an unused image expires here in seconds.
         for name, host in zip("ab", self.site.masters):
             (folder / name).mkdir(parents=True)
-            (folder / name / f"source-of-{name}").touch()
+            (folder / name / "source").write_text(name)
             (folder / name / "Dockerfile").write_text(SERVER)
             (folder / "compose.yaml").write_text(json.dumps({"services": {
                 name: {"build": name, "scale": 0, "deploy": {"placement": {
                     "constraints": [f"node.hostname == {host.address}"]}}}}}))
             self.release("placed", "")
             until("its cache has the sources", lambda: list(host.data.glob(
-                f"agent/builds/*/sources/*/*/source-of-{name}")))
+                "agent/builds/*/sources/"
+                + hashlib.sha256(name.encode()).hexdigest())))
 
     def test_the_loss_of_the_builder_loses_no_image_and_stops_no_release(self):
         said = self.release("lost", "one")
@@ -187,7 +188,7 @@ class KeptImagesTest(unittest.TestCase):
             host.shell("chmod u+w /srv/data/master/images/*/blobs")
         self.assertIn("no second server keeps a copy", done.stdout)
         self.assertEqual(self.inside("/alone/web", "/www/index.html"), "one")
-        self.assertNotIn("STEP", self.release("alone", "two"))
+        self.assertNotIn("building", self.release("alone", "two"))
 
     def test_a_restored_site_runs_its_images_without_a_build(self):
         site, shared = self.site, self.site.directory.parent / "offsite"

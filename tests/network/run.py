@@ -40,7 +40,8 @@ def parse_options():
         help="the directory of the programs")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
-    if unknown := set(options.suites) - {*SUITES, "docker", "costs"}:
+    if unknown := set(options.suites) - {*SUITES, "docker", "costs",
+                                         "dockerfiles"}:
         parser.error(f"no such suite: {', '.join(unknown)}")
     return options
 
@@ -66,7 +67,7 @@ def main():
     top = pathlib.Path(tempfile.mkdtemp(prefix="agora-network-"))
     print(f"logs, kept after a failure: {top}", file=sys.stderr)
     (top / "bin").mkdir()
-    for program in play.PROGRAMS:
+    for program in (*play.PROGRAMS, "agora-buildkit"):
         shutil.copy(options.bin / program, top / "bin")
     try:
         failed = [suite for suite in options.suites if subprocess.run(

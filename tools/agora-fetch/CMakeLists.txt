@@ -10,8 +10,7 @@ agora_program(agora-fetch
           layer_unpack.cpp main.cpp manifest_head.cpp pull_tools.cpp
           backup_reader.cpp backup_writer.cpp
           dump_stream.cpp restic.cpp volume_runner.cpp
-          base_pull.cpp build_export.cpp build_runner.cpp build_sources.cpp
-          store_pull.cpp
+          base_pull.cpp build_runner.cpp store_pull.cpp
   DEPENDS agora::runtime_backup agora::runtime_http_client agora::runtime_isolation
           agora::runtime_images LibArchive::LibArchive ZLIB::ZLIB)
 target_compile_options(agora-fetch PRIVATE ${AGORA_COLD_CODE})

@@ -4,9 +4,9 @@
 
 namespace agora {
 
-/// `agora-fetch build`: builds one image in a builder's container, as
-/// runtime/images/build_protocol.hpp says.
-/// @returns the exit code.
+/// `agora-fetch build`: prepares a builder's container for one build, and
+/// becomes agora-buildkit.
+/// @returns the exit code if that fails.
 int run_build();
 
 } // namespace agora

@@ -49,6 +49,9 @@ agora_program(agorad ACTORS
 # The agent starts each task below a shim, which it looks for beside itself,
 # like the fetcher.
 add_dependencies(agorad agora-fetch agora-shim)
+if(AGORA_BUILDKIT)
+  add_dependencies(agorad agora_buildkit)
+endif()
 foreach(cold agorad agora_tools_agorad_supervisor)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()

@@ -77,7 +77,7 @@ set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, nftables, tzda
 set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS
   "conntrack, iproute2, logrotate, openssh-client, restic, rsync, wireguard-tools")
 set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
-  "buildah, containernetworking-plugins, haproxy, iptables, lego, netavark, skopeo, umoci, wireguard-go")
+  "containernetworking-plugins, haproxy, iptables, lego, runc, skopeo, umoci, wireguard-go")
 file(GLOB scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/*)
 set(CPACK_DEBIAN_AGORA_PACKAGE_CONTROL_EXTRA
   ${scripts} ${CMAKE_CURRENT_BINARY_DIR}/conffiles)

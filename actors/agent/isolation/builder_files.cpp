@@ -35,24 +35,17 @@ constexpr const char* cache_link = "build-cache-as";
 /// A build stops this far before the agent would evict other data.
 constexpr double headroom_margin = 0.01;
 
-std::string builder_registries(const isolation_settings& settings) {
-  std::string text = "unqualified-search-registries = [\"docker.io\"]\n";
-  std::set<std::string> insecure{"localhost", "127.0.0.1"};
-  insecure.insert(settings.insecure_registries.begin(),
-                  settings.insecure_registries.end());
-  for (const auto& host : insecure)
-    text += "[[registry]]\nlocation = " + to_json(json_value{host})
-            + "\ninsecure = true\n";
-  return text;
-}
-
 std::string builder_configuration(
   const isolation_settings& settings,
   const std::vector<std::pair<std::string, std::string>>& variables) {
   json_array environment{
     "PATH=" + std::string{host_path},
     std::string{build_headroom_variable} + "="
-      + std::to_string(settings.disk_headroom + headroom_margin)};
+      + std::to_string(settings.disk_headroom + headroom_margin),
+    "AGORA_BUILD_CACHE_BYTES=" + std::to_string(settings.build_cache_bytes),
+    "AGORA_INSECURE_REGISTRIES="
+      + join_words({settings.insecure_registries.begin(),
+                    settings.insecure_registries.end()})};
   for (const auto& [name, value] : variables)
     if (ascii_lower(name).ends_with("_proxy")
         && value.find('@') == std::string::npos)
@@ -99,7 +92,6 @@ std::vector<fs::path> find_builder_paths(const host_view& view,
                                "/etc/containers/policy.json",
                                "/etc/containers/registries.conf",
                                "/etc/containers/registries.conf.d",
-                               "/etc/containers/registries.d",
                                "/etc/ld.so.cache",
                                "/etc/pki",
                                "/etc/ssl/certs"};
@@ -108,10 +100,12 @@ std::vector<fs::path> find_builder_paths(const host_view& view,
     if (!fs::is_symlink(path, code))
       wanted.emplace_back(path);
   wanted.insert(wanted.end(), view.programs.begin(), view.programs.end());
-  wanted.push_back(fs::canonical(program, code));
+  auto fetcher = fs::canonical(program, code);
+  wanted.push_back(fetcher);
+  wanted.push_back(fetcher.replace_filename(images::buildkit_program));
   std::vector<fs::path> paths;
   for (const auto& path : wanted)
-    if (!path.empty()
+    if (path.is_absolute()
         && std::ranges::none_of(paths, [&](const fs::path& above) {
              return path_within(path, above).has_value();
            }))
@@ -135,9 +129,7 @@ status make_builder_image(
   for (const auto& [path, text] : std::map<fs::path, std::string>{
          {image / "config.json", builder_configuration(settings, variables)},
          {root / "etc/group", "root:x:0:\n"},
-         {root / "etc/passwd", "root:x:0:0::/root:/bin/sh\n"},
-         {root / "root/.config/containers/registries.conf.d/agora.conf",
-          builder_registries(settings)}})
+         {root / "etc/passwd", "root:x:0:0::/root:/bin/sh\n"}})
     if (make_directories(path.parent_path(), 0755)
         || !(std::ofstream{path} << text << std::flush)
         || ::chmod(path.c_str(), 0644) != 0)

@@ -5,7 +5,7 @@
 #include "actors/agent/isolation/isolation_planner.hpp"
 
 // The container of a build. Its image has only the host's programs, read-only,
-// so a Dockerfile that escapes from buildah's chroot finds nothing else of the
+// so a Dockerfile that escapes from its step's root finds nothing else of the
 // host, and is still an ordinary user there.
 
 namespace agora {
@@ -32,7 +32,7 @@ status make_builder_image(
 void add_builder_mounts(const host_facts& facts, const container_start& what,
                         isolation_spec& spec);
 
-/// The caches of buildah, one for each project of each tenant. A container
+/// The caches of builds, one for each project of each tenant. A container
 /// takes its project's by a rename, and returns it when it ends. So the cache
 /// counts as that container's disk meanwhile, and a second build at the same
 /// time starts with an empty one. Blocks.

@@ -166,8 +166,8 @@ void isolation_planner::plan_privileges(const container_config& config,
   spec.drops_privileges = !options.privileged;
   spec.bounding_capabilities
     = bounding_set(options) | (idle_capabilities(config) & ~options.dropped);
-  // buildah mounts its layers. This namespace owns none of the container's
-  // others, so the capability reaches only those that buildah makes.
+  // BuildKit mounts its layers. This namespace owns none of the container's
+  // others, so the capability reaches only those that BuildKit makes.
   if (is_builder(config) && spec.root_id != 0)
     spec.bounding_capabilities |= *parse_capability("SYS_ADMIN");
   spec.root_capabilities

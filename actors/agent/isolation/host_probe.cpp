@@ -7,6 +7,7 @@
 #include "runtime/base/mapped_ids.hpp"
 #include "runtime/contract/built_images.hpp"
 #include "runtime/contract/release.hpp"
+#include "runtime/images/build_protocol.hpp"
 #include "runtime/isolation/bridge_network.hpp"
 #include "runtime/isolation/group_namespaces.hpp"
 #include "runtime/isolation/host_program.hpp"
@@ -141,7 +142,9 @@ host_facts probe_host(const isolation_settings& settings,
     note(built_images_feature, "");
   if (!support.missing().contains("images")
       && !support.missing().contains("userns")
-      && !find_host_program("buildah").empty())
+      && !find_host_program("runc").empty()
+      && !find_host_program(images::buildkit_program, programs.native())
+            .empty())
     note(builds_feature, "");
   facts.builder_paths
     = find_builder_paths(facts.view, programs / "agora-fetch");

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/projects/planner/project_steps.hpp"
 
+#include "actors/projects/compose/model/served_ports.hpp"
 #include "actors/projects/compose/translation/translation_codec.hpp"
 #include "actors/projects/planner/project_secrets.hpp"
 #include "actors/projects/site/volume_objects.hpp"
@@ -68,15 +69,28 @@ next_step project_steps::ask(Question question, step then) {
   return question;
 }
 
-next_step project_steps::translate(step then) {
+next_step
+project_steps::translate(step then,
+                         const std::map<std::string, std::string>& images) {
   Question question;
   auto& asked = *question.mutable_translate();
   *asked.mutable_options() = encode_options(project.options);
-  for (const auto& object : project.present)
-    if (project.owns(object))
-      for (auto& flag :
-           split_words(object.fields["labels"][domains_label].text()))
-        asked.add_domains(std::move(flag));
+  asked.mutable_images()->insert(images.begin(), images.end());
+  for (const auto& object : project.present) {
+    if (!project.owns(object))
+      continue;
+    const auto& labels = object.fields["labels"];
+    for (auto& flag : split_words(labels[domains_label].text()))
+      asked.add_domains(std::move(flag));
+    if (!labels[port_label].is_null())
+      asked.add_flagged_ports(object.id);
+    if (const auto& ports = object.fields["container"]["portMappings"].items();
+        object.kind == "app")
+      (*asked.mutable_ports())[object.id]
+        = ports.empty()
+            ? 0
+            : static_cast<uint32_t>(ports[0]["containerPort"].number());
+  }
   return ask(std::move(question), std::move(then));
 }
 

@@ -9,9 +9,6 @@
 
 namespace agora::compose {
 
-/// On an app: the SERVICE=NAME of each --domain, with spaces between them.
-inline constexpr const char* domains_label = "compose.domains";
-
 /// The steps for the action of `request`.
 /// @param cluster With the rights of the request's sender.
 std::unique_ptr<procedure> make_procedure(site_access cluster, std::string id,
@@ -56,7 +53,9 @@ protected:
   next_step ask(Question question, step then);
 
   /// Asks for the project's files, with its present options.
-  next_step translate(step then);
+  /// @param images See Question::Translate.
+  next_step translate(step then,
+                      const std::map<std::string, std::string>& images = {});
 
   /// Goes on once the inspector is no longer busy.
   next_step await_inspections(step then);

@@ -53,6 +53,7 @@ private:
     if (auto bad = planner_->take(answer.translation()))
       return bad;
     names_backups_ = answer.translation().names_backups();
+    awaits_ports_ = answer.translation().awaits_ports();
     // An earlier leader has released it, and only the outcome is missing.
     return release.number() != 0 ? end({}) : choose_images();
   }
@@ -144,10 +145,13 @@ private:
     auto has_learned
       = known_volumes_ != volumes || !planner_->uninspected.empty();
     // Most images have no VOLUME, and their release needs the sender no more.
-    if (has_learned
+    auto needs_volumes
+      = has_learned
         && (names_backups_
-            || without_empty(known_volumes_) != without_empty(volumes)))
-      return translate(bound(&up_steps::take_second_translation));
+            || without_empty(known_volumes_) != without_empty(volumes));
+    if (needs_volumes || (awaits_ports_ && !project.request.dry_run()))
+      return translate(bound(&up_steps::take_second_translation),
+                       planner_->choice.images);
     auto failed = !has_learned && planner_->outdated.empty()
                       && planner_->choice.builds.empty()
                       && planner_->job_digests.empty()
@@ -156,7 +160,7 @@ private:
     return failed ? failed : step_result{go(bound(&up_steps::fill_volumes))};
   }
 
-  /// It has a volume for each VOLUME of the images.
+  /// It has a volume for each VOLUME of the images, and their ports.
   step_result take_second_translation() {
     auto failed = planner_->take(answer.translation());
     if (!failed)
@@ -255,6 +259,7 @@ private:
   /// The images' VOLUMEs with which the files were first translated.
   volumes_by_app known_volumes_;
   bool names_backups_ = false;
+  bool awaits_ports_ = false;
   int attempts_ = 0;
 };
 

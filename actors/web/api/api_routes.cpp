@@ -52,7 +52,7 @@ constexpr auto composite_routes = std::to_array<api_route>({
   {.line = "PUT projects/{project}", .name = "releaseProject",
    .summary = "Runs `agora up` on a tar file or a Compose file, and waits for "
      "its end",
-   .takes = "project tenant file profile domain commit message images_from "
+   .takes = "project tenant file profile domain port commit message images_from "
      "build pull remove_orphans dry_run rollback wait_timeout override "
      "request",
    .request = of<planning::ProjectUpload>, .raw_body = "body",

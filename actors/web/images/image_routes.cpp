@@ -5,8 +5,10 @@
 #include "actors/mesos_api/protocol/file_answer.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/leader_routes.hpp"
+#include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/built_images.hpp"
+#include "runtime/images/build_protocol.hpp"
 #include "runtime/security/crypto.hpp"
 #include "runtime/security/project_access.hpp"
 
@@ -37,6 +39,25 @@ answer answer_of(const image_keeper::progress& progress, json_value done) {
   return uncached_json(to_json(done.set("copies", **progress)));
 }
 
+/// What `up` needs to know of a stored image: its TCP ports and its inputs.
+json_value facts_of(const images::image_store& store,
+                    const images::image_id& image) {
+  auto read_blob = [&](const std::string& name) {
+    auto text = images::is_blob_name(name)
+                  ? read_text_file(store.file_of({image.space, name}),
+                                   images::manifest_bytes_limit)
+                  : std::string{};
+    auto parsed = text ? parse_json(*text) : text.error();
+    return parsed ? std::move(*parsed) : json_value{};
+  };
+  const auto manifest = read_blob(image.name);
+  const auto& digest = manifest["config"]["digest"].text();
+  const auto configuration = read_blob(digest.substr(digest.find(':') + 1));
+  return json_object{
+    {"ports", to_json_array(images::tcp_ports_of(configuration))},
+    {"inputs", manifest["annotations"][images::inputs_annotation].text()}};
+}
+
 answer publish_image(image_keeper& keeper, master_reader& reader,
                      const exchange& asked) {
   constexpr size_t name_bytes = 255;
@@ -61,7 +82,9 @@ answer publish_image(image_keeper& keeper, master_reader& reader,
     image.name = keeper.store().built_from(image.space, key);
     if (!keeper.store().renew(image))
       return uncached_json("{}");
-  } else {
+  } else if (!images::is_blob_name(image.name)) {
+    return fail(errc::invalid_argument, "the manifest is no SHA-256");
+  } else if (!(*body)["agent"].is_null()) {
     auto located = asked;
     located.target.path = {(*body)["agent"].text()};
     auto to = locate_agent(reader, located);
@@ -73,9 +96,11 @@ answer publish_image(image_keeper& keeper, master_reader& reader,
     builder.origin += "/agora/built?task="
                       + percent_encode((*body)["task"].text()) + "&blob=";
   }
-  return answer_of(keeper.publish(image, key, builder.origin, builder.token),
-                   json_object{{"image", std::string{built_image_prefix} + name
-                                           + "@sha256:" + image.name}});
+  auto progress = keeper.publish(image, key, builder.origin, builder.token);
+  return answer_of(progress,
+                   facts_of(keeper.store(), image)
+                     .set("image", std::string{built_image_prefix} + name
+                                     + "@sha256:" + image.name));
 }
 
 status check_node(const exchange& asked, bool needs_master) {

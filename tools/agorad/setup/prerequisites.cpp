@@ -205,7 +205,7 @@ result<std::vector<std::string>> check_machine(const machine& planned) {
 
 std::vector<std::string> missing_packages(const setup_request& request) {
   const auto& planned = request.own;
-  std::vector<std::string> missing{"buildah", "iptables", "skopeo", "umoci"};
+  std::vector<std::string> missing{"iptables", "runc", "skopeo", "umoci"};
   if (planned.record.is_server) {
     missing.emplace_back("lego");
     if (const auto& discovery = planned.node("discovery");
@@ -223,10 +223,6 @@ std::vector<std::string> missing_packages(const setup_request& request) {
   std::erase_if(missing, [](const std::string& name) {
     return !find_host_program(name).empty();
   });
-  // From Debian 13 on, buildah does not start without it.
-  if (leading_number<uint32_t>(read_small_file("/etc/debian_version")) >= 13
-      && find_host_program("netavark", "/usr/lib/podman").empty())
-    missing.emplace_back("netavark");
   // The agent's own rules need it also without the cluster network.
   if (find_host_program("nft").empty())
     missing.emplace_back("nftables");

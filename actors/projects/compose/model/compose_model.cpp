@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/projects/compose/model/compose_model.hpp"
 
-#include "actors/projects/compose/model/dockerfile.hpp"
 #include "actors/projects/compose/model/file_loader.hpp"
 #include "actors/projects/compose/model/interpolation.hpp"
 #include "actors/projects/compose/model/project_rules.hpp"
@@ -45,16 +44,6 @@ bool add_first_present(std::vector<node>& files, const char* names,
   return files.size() > before;
 }
 
-/// The Compose file that a Dockerfile alone stands for.
-std::string bare_project(const std::string& dockerfile) {
-  auto port = exposed_port(dockerfile, {});
-  if (port == 0)
-    return "services: {web: {build: .}}";
-  // An open port alone would let a crash at the start cost the old version.
-  return "services: {web: {build: ., x-agora: {minReadySeconds: 3}, expose: ['"
-         + std::to_string(port) + "']}}";
-}
-
 /// `docker build` takes a Dockerfile with -f. YAML's error would not say why
 /// `up` does not.
 void refuse_dockerfile(const node& file, const scope& in) {
@@ -87,8 +76,9 @@ std::vector<node> project_files(const model_options& options,
     in)) {
     auto is_at_top = !std::filesystem::path{in.directory}.has_relative_path();
     if (is_at_top && in.shared.has_file(dockerfile.text)) {
-      loader.provide(dockerfile,
-                     bare_project(in.shared.read(dockerfile.text, {})));
+      // A release keeps the files that were read, and must find this one again.
+      in.shared.read(dockerfile.text, {});
+      loader.provide(dockerfile, "services: {web: {build: .}}");
       in.shared.is_bare = true;
       return {dockerfile};
     }
@@ -257,6 +247,7 @@ model build_model(const model_options& options, const std::string& start,
   made.environment.merge(loader.content_variables);
   made.warnings = std::move(shared.warnings);
   made.uses = uses_of_variables(made, options, reads_default, shared);
+  made.is_bare = shared.is_bare;
   made.replay = replay_options(options, start, shared);
   made.replay.project_name = name;
   return made;

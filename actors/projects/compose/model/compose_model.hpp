@@ -80,6 +80,8 @@ struct model {
   /// With `uses.stored`, these give the same project without any local file.
   /// They have no variable that the files do not ask for, and no `contents`.
   model_options replay = {};
+  /// A Dockerfile without a Compose file.
+  bool is_bare = false;
 
   /// "compose.yaml:12". `path` is followed as far as it exists.
   std::string place_of(model_path path) const {

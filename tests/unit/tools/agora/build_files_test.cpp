@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/projects/compose/model/dockerfile.hpp"
+#include "actors/projects/compose/model/served_ports.hpp"
 #include "tools/agora/commands/compose/ignore_rules.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace agora::compose {
@@ -38,42 +39,95 @@ TEST(IgnoreRulesTest, TheLastMatchDecides) {
   EXPECT_FALSE(rules.may_keep_below("node_modules"));
 }
 
-TEST(ExposedPortTest, TakesTheFirstTcpPortOfTheBuiltStage) {
-  const std::string file = "FROM a AS dev\nEXPOSE 9229\n"
-                           "FROM --platform=x b as Web\n# EXPOSE 1\n"
-                           "RUN <<END\nEXPOSE 2\nEND\n"
-                           "expose 53/udp \\\n 3000/tcp 3001\nEXPOSE 4\n"
-                           "FROM web\n";
-  EXPECT_EQ(exposed_port(file, {}), 3000U);
-  EXPECT_EQ(exposed_port(file, json_object{{"target", "dev"}}), 9229U);
-  EXPECT_EQ(exposed_port(file + "FROM c\n", {}), 0U);
+using port_list = std::vector<uint32_t>;
+
+/// The port of `web`, or the error.
+std::string served_port(const serving_wishes& wishes,
+                        const char* services = R"({"web": {"build": {}}})") {
+  model source;
+  source.project = json_object{{"services", *parse_json(services)}};
+  source.is_bare = source.project["services"].members().size() == 1;
+  auto applied = apply_serving_wishes(source, wishes);
+  return applied ? to_json(source.project["services"]["web"]["x-agora"]["port"])
+                     + (*applied ? " for now" : "")
+                 : text_of(applied.error());
 }
 
-TEST(ExposedPortTest, ReplacesArgumentsAndVariables) {
-  const std::string file = "ARG PORT=80\nFROM a\nARG PORT\nEXPOSE ${PORT}/tcp";
-  EXPECT_EQ(exposed_port(file, {}), 80U);
-  EXPECT_EQ(
-    exposed_port(file, json_object{{"args", json_object{{"PORT", "81"}}}}),
-    81U);
-  EXPECT_EQ(exposed_port("FROM a\nENV A=1 P=\"82\"\nEXPOSE $P", {}), 82U);
-  EXPECT_EQ(exposed_port("FROM a\nEXPOSE ${P:-83}", {}), 83U);
-  EXPECT_EQ(exposed_port("EXPOSE 1\nFROM\nFROM a\nEXPOSE $ 70000\n\\", {}), 0U);
+serving_wishes site_with(port_facts web, std::vector<std::string> ports = {}) {
+  return {{"a.example"}, std::move(ports), {}, {{"web", std::move(web)}}};
 }
 
-TEST(BaseImagesTest, AreThoseThatNoStageAndNoFolderProvides) {
-  const std::string file
-    = "ARG HOST=a:5000 TAG\nARG BASE=$HOST/base\n"
-      "FROM --platform=x ${BASE}:${TAG:-1} AS Tools\n"
-      "FROM scratch\nFROM tools\nCOPY --from=0 a b\n"
-      "COPY --chown=1 --from=b/c a b\nCOPY --from=near a b\n"
-      "RUN --mount=type=bind,from=far x --from=y\n";
-  const json_value build = json_object{
-    {"args", json_object{{"HOST", "h"}}},
-    {"additional_contexts",
-     json_object{{"near", "./1"}, {"far", "docker-image://d/e"}}}};
-  const std::map<std::string, std::string> images{
-    {"${BASE}:${TAG:-1}", "h/base:1"}, {"b/c", "b/c"}, {"far", "d/e"}};
-  EXPECT_EQ(base_images_of(file, build), images);
+TEST(ServedPortTest, ANewServiceTakesTheOnlyPortOfItsImage) {
+  EXPECT_EQ(served_port(site_with({})), "80 for now");
+  EXPECT_EQ(served_port(site_with({.exposed = port_list{3000}})), "3000");
+  EXPECT_THAT(served_port(site_with({.exposed = port_list{}})),
+              testing::HasSubstr("no port for its domain; give --port"));
+  EXPECT_THAT(served_port(site_with({.exposed = port_list{80, 443}})),
+              testing::EndsWith("(80, 443); choose one with --port NUMBER"));
+}
+
+TEST(ServedPortTest, ARunningServiceKeepsItsPortWhileItsImageAllowsThat) {
+  EXPECT_EQ(served_port(site_with({8080})), "8080 for now");
+  EXPECT_EQ(served_port(site_with({8080, false, port_list{80, 8080}})), "8080");
+  EXPECT_EQ(served_port(site_with({8080, false, port_list{}})), "8080");
+  EXPECT_EQ(served_port(site_with({8080, false, port_list{3000}})), "3000");
+  EXPECT_EQ(served_port({{}, {}, {}, {{"web", {0, false, port_list{80}}}}}),
+            "null");
+}
+
+TEST(ServedPortTest, TheFlagHoldsUntilItIsWithdrawn) {
+  const port_facts flagged{9000, true, port_list{80}};
+  EXPECT_EQ(served_port(site_with(flagged)), "9000");
+  EXPECT_EQ(served_port(site_with(flagged, {"web=9001"})), "9001");
+  EXPECT_EQ(served_port(site_with(flagged, {"none"})), "80");
+  for (const auto* bad : {"0", "65536", "80x", "", "db=80"})
+    EXPECT_THAT(served_port(site_with({}, {bad})),
+                testing::StartsWith("--port: "));
+}
+
+TEST(ServedPortTest, TheImagesDecideWhichBuiltServiceGetsADomain) {
+  const auto* services = R"({"web": {"build": {}}, "worker": {"build": {}}})";
+  EXPECT_EQ(served_port(site_with({}), services), "null for now");
+  auto wishes = site_with({.exposed = port_list{3000}});
+  wishes.facts["worker"].exposed = port_list{};
+  EXPECT_EQ(served_port(wishes, services), "3000");
+  wishes.facts["worker"].exposed = port_list{3000};
+  EXPECT_THAT(served_port(wishes, services), testing::HasSubstr("several"));
+  wishes.deployed_domains = {"web=a.example"};
+  EXPECT_EQ(served_port(wishes, services), "3000");
+}
+
+TEST(NamedPathsTest, HasWhatAPatternMatchesAndAllBelowIt) {
+  named_paths named;
+  for (const auto* pattern : {"src", "*.txt", "lib/**/package.json"})
+    named.add(pattern);
+  for (const auto* path :
+       {"src", "src/a/b", "a.txt", "lib/package.json", "lib/a/b/package.json"})
+    EXPECT_TRUE(named.has(path)) << path;
+  for (const auto* path : {"src2", "docs/a.txt", "lib", "lib/a/main.js"})
+    EXPECT_FALSE(named.has(path)) << path;
+  EXPECT_TRUE(named.may_have_below("lib/a"));
+  EXPECT_FALSE(named.may_have_below("docs"));
+  named.add(".");
+  EXPECT_TRUE(named.has("docs/a.txt"));
+}
+
+TEST(NamedPathsTest, FollowsOnlyTheLinksOnAPatternsWay) {
+  named_paths named;
+  named.add("app/current/*.py");
+  named.add("static");
+  named.follow("app/current", "../../../v2");
+  named.follow("static/logo", "../art");
+  EXPECT_TRUE(named.has("v2/main.py"));
+  EXPECT_FALSE(named.has("v2/notes"));
+  EXPECT_FALSE(named.has("art"));
+}
+
+TEST(NamedPathsTest, ALinkIntoItselfAddsNoPatternsWithoutEnd) {
+  named_paths named;
+  named.add("loop");
+  for (size_t known = 0; known < named.size(); named.follow("loop", "loop/a"))
+    ASSERT_LT(known = named.size(), 100U);
 }
 
 } // namespace

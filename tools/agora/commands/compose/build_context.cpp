@@ -3,15 +3,14 @@
 #include "tools/agora/commands/compose/build_context.hpp"
 
 #include "actors/projects/compose/model/dockerfile.hpp"
-#include "runtime/base/digits.hpp"
 #include "runtime/base/human_amounts.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/images/build_protocol.hpp"
 #include "runtime/json/base64.hpp"
-#include "runtime/node/node_program.hpp"
 #include "runtime/process/unique_fd.hpp"
+#include "runtime/security/crypto.hpp"
 #include "runtime/security/sha256_stream.hpp"
 #include "tools/agora/commands/compose/ignore_rules.hpp"
 #include "tools/agora/commands/compose/image_builder.hpp"
@@ -44,9 +43,8 @@ result<ignore_rules> read_ignore_rules(const fs::path& root,
   return ignore_rules{""};
 }
 
-/// @returns the name of its directory on the builder.
-result<std::string> add_directory(build_context& context, const fs::path& path,
-                                  const fs::path& own_rules = {}) {
+status add_local(build_context& context, const std::string& name,
+                 const fs::path& path, const fs::path& own_rules = {}) {
   std::error_code code;
   auto root = fs::canonical(path, code);
   if (!fs::is_directory(root, code))
@@ -55,38 +53,54 @@ result<std::string> add_directory(build_context& context, const fs::path& path,
   auto rules = read_ignore_rules(root, own_rules);
   if (!rules)
     return rules.error();
-  auto name = "./" + std::to_string(context.roots.size());
-  context.roots.push_back(root);
-  // Excluded directories, which are needed if an exception lies below them.
-  std::vector<files::tree_entry> held;
-  auto failed = files::walk_tree(AT_FDCWD, root, [&](files::tree_entry entry) {
-    auto relative = entry.path == "." ? "" : entry.path.substr(2);
-    entry.path.replace(0, 1, name);
-    while (!held.empty() && !entry.path.starts_with(held.back().path + "/"))
-      held.pop_back();
-    auto is_kept = !rules->excludes(relative);
-    if (!is_kept && !(S_ISDIR(entry.mode) && rules->may_keep_below(relative)))
-      return files::walk::skip_children;
-    held.push_back(std::move(entry));
-    if (is_kept)
-      std::ranges::move(std::exchange(held, {}),
-                        std::back_inserter(context.entries));
-    // Some more than the limit show where the files are.
-    return context.entries.size() > 4 * context_entries_limit
-             ? files::walk::stop
-             : files::walk::proceed;
-  });
-  if (!failed.empty())
-    return fail(errc::io_failed, root.string() + ": " + printable(failed));
-  return name;
+  context.locals.emplace(name, local_context{root, std::move(*rules)});
+  return {};
 }
 
-status check_context_size(const build_context& context) {
+/// Follows no link, but adds to `named` what the links lead to.
+/// @param name Of the context.
+result<std::vector<files::tree_entry>> walk_named(const std::string& name,
+                                                  const local_context& local,
+                                                  named_paths& named) {
+  std::vector<files::tree_entry> entries;
+  // Directories that are needed only if something below them is.
+  std::vector<files::tree_entry> held;
+  auto visit = [&](files::tree_entry entry) {
+    if (entry.path == ".")
+      return files::walk::proceed;
+    auto relative = entry.path.substr(2);
+    entry.path.replace(0, 1, "./" + name);
+    while (!held.empty() && !entry.path.starts_with(held.back().path + "/"))
+      held.pop_back();
+    if (!named.may_have_below(relative))
+      return files::walk::skip_children;
+    auto is_ignored = local.rules.excludes(relative);
+    auto is_kept = !is_ignored && (S_ISLNK(entry.mode) || named.has(relative));
+    if (!is_kept
+        && (!S_ISDIR(entry.mode)
+            || (is_ignored && !local.rules.may_keep_below(relative))))
+      return files::walk::skip_children;
+    if (S_ISLNK(entry.mode))
+      named.follow(relative, entry.link);
+    held.push_back(std::move(entry));
+    if (is_kept)
+      std::ranges::move(std::exchange(held, {}), std::back_inserter(entries));
+    // Some more than the limit show where the files are.
+    return entries.size() > 4 * context_entries_limit ? files::walk::stop
+                                                      : files::walk::proceed;
+  };
+  if (auto failed = files::walk_tree(AT_FDCWD, local.root, visit);
+      !failed.empty())
+    return fail(errc::io_failed, local.root + ": " + printable(failed));
+  return entries;
+}
+
+status check_context_size(const std::vector<files::tree_entry>& entries) {
   constexpr size_t shown_folders = 5;
-  auto has_many = context.entries.size() > context_entries_limit;
+  auto has_many = entries.size() > context_entries_limit;
   uint64_t total = 0;
   std::map<std::string, uint64_t> by_folder;
-  for (const auto& one : context.entries)
+  for (const auto& one : entries)
     if (auto parts = split_words(one.path, "/"); parts.size() > 2) {
       total += one.size;
       by_folder[parts[2]] += has_many ? 1 : one.size;
@@ -105,131 +119,150 @@ status check_context_size(const build_context& context) {
     if (shown.size() < shown_folders)
       shown.push_back(printable(name) + " (" + amount(value) + ")");
   return fail(errc::too_large,
-              "its context has more than "
+              "its steps name more than "
                 + amount(has_many ? context_entries_limit : context_bytes_limit)
                 + "; list in .dockerignore what the build does not need. The "
                   "largest are "
                 + join_words(shown, ", "));
 }
 
-status hash_sources(build_context& context) {
-  std::ranges::sort(context.entries, {}, &files::tree_entry::path);
-  sha256_stream all;
-  all.add(to_json(context.request));
-  for (auto& one : context.entries) {
-    if (S_ISREG(one.mode)) {
-      const unique_fd file{context.open_file(one)};
-      if (!file || (one.link = images::hash_of_stream(file.get())).empty())
-        return fail(errc::io_failed,
-                    printable(files::cannot(
-                      "read", one.path.substr(one.path.find('/', 2) + 1))));
-    }
-    for (const auto& part : {one.path, std::to_string(one.mode), one.link})
-      all.add({part.c_str(), part.size() + 1});
-  }
-  context.fingerprint = all.finish();
-  return {};
+/// The options of BuildKit's frontend, without those of the contexts.
+json_value frontend_options(const json_value& build,
+                            const std::string& platform) {
+  json_value options = json_object{};
+  if (build["no_cache"].is_true())
+    options.set("no-cache", "");
+  if (!build["target"].text().empty())
+    options.set("target", build["target"]);
+  if (!platform.empty())
+    options.set("platform", platform);
+  for (auto [key, prefix] :
+       {std::pair{"args", "build-arg:"}, {"labels", "label:"}})
+    for (const auto& [name, value] : build[key].members())
+      if (!value.is_null())
+        options.set(prefix + name, value.text());
+  return options;
 }
 
-/// Replaces the local ones by their places on the builder.
-result<json_value> add_other_contexts(build_context& context,
-                                      json_value others) {
-  for (const auto& [name, value] : json_object{others.members()}) {
+status add_contexts(build_context& context, const json_value& build,
+                    json_value& options) {
+  const fs::path root = build["context"].text();
+  const auto& file = build["dockerfile"].text();
+  if (!root.is_absolute())
+    options.set("context", root.string());
+  else if (auto failed = add_local(context, "context", root,
+                                   root / (file + ".dockerignore")))
+    return failed;
+  if (root.is_absolute() || !build["dockerfile_inline"].is_null()) {
+    auto text = dockerfile_of(build);
+    if (!text)
+      return text.error();
+    context.request.set("dockerfile", *text);
+  } else {
+    options.set("filename", file);
+  }
+  for (const auto& [name, value] : build["additional_contexts"].members()) {
     const auto& place = value.text();
     if (place.starts_with("service:") || place.starts_with("oci-layout:"))
-      return fail(errc::invalid_argument,
-                  "buildah has no additional context such as "
-                    + quoted_excerpt(place) + "; use a stage");
-    if (!place.starts_with('/')) {
-      context.is_volatile |= !place.starts_with("docker-image://");
-      continue;
-    }
-    auto directory = add_directory(context, place);
-    if (!directory)
-      return directory.error();
-    others.set(name, *directory);
+      return fail(errc::invalid_argument, "an additional context such as "
+                                            + quoted_excerpt(place)
+                                            + " is not supported; use a stage");
+    auto local = std::to_string(context.locals.size());
+    auto is_local = place.starts_with('/');
+    if (auto failed = is_local ? add_local(context, local, place) : status{})
+      return failed;
+    // BuildKit looks a name up without this tag.
+    constexpr std::string_view tag = ":latest";
+    options.set(
+      "context:"
+        + name.substr(0, name.size() - (name.ends_with(tag) ? tag.size() : 0)),
+      is_local ? "local:" + local : place);
   }
-  return others;
-}
-
-/// @returns the arguments that lead buildah to the agent's copies.
-std::vector<std::string> add_pulled_images(build_context& context,
-                                           const std::string& dockerfile,
-                                           const json_value& build) {
-  std::vector<std::string> words;
-  for (const auto& [word, image] : base_images_of(dockerfile, build))
-    if (auto host = image.substr(0, image.find_first_of(":/"));
-        context.network == "none"
-        || (context.network == "bridge"
-            && (is_loopback(host) || image.starts_with("[::1]")))) {
-      context.pulled_images.insert(image);
-      words.push_back(join_words(
-        {"--build-context=", word, "=docker-image://dir:/",
-         images::base_images_name, "/", images::base_image_name(image)},
-        ""));
-    }
-  return words;
+  return {};
 }
 
 } // namespace
 
 int build_context::open_file(const files::tree_entry& entry) const {
+  auto slash = entry.path.find('/', 2);
   const unique_fd root{
-    ::open(roots.at(leading_number<size_t>(entry.path.substr(2))).c_str(),
+    ::open(locals.at(entry.path.substr(2, slash - 2)).root.c_str(),
            O_PATH | O_CLOEXEC)};
-  return files::open_plainly(
-    root.get(), entry.path.substr(entry.path.find('/', 2) + 1), O_RDONLY);
+  return files::open_plainly(root.get(), entry.path.substr(slash + 1),
+                             O_RDONLY);
+}
+
+result<build_sources>
+build_context::read_sources(const json_value& inputs) const {
+  build_sources sources;
+  for (const auto& [name, local] : locals) {
+    named_paths named;
+    for (const auto& pattern : inputs["paths"][name].items())
+      named.add(pattern.text());
+    result<std::vector<files::tree_entry>> entries
+      = std::vector<files::tree_entry>{};
+    // A link may lead to a path that the walk has passed.
+    for (size_t known = 0; entries && known < named.size();) {
+      known = named.size();
+      entries = walk_named(name, local, named);
+    }
+    if (!entries)
+      return entries.error();
+    std::ranges::move(*entries, std::back_inserter(sources.entries));
+  }
+  if (auto bad = check_context_size(sources.entries))
+    return bad;
+  std::ranges::sort(sources.entries, {}, &files::tree_entry::path);
+  sha256_stream all;
+  all.add(recipe + to_json(inputs));
+  for (auto& entry : sources.entries) {
+    if (S_ISREG(entry.mode)) {
+      const unique_fd file{open_file(entry)};
+      if (!file || (entry.link = images::hash_of_stream(file.get())).empty())
+        return fail(errc::io_failed,
+                    printable(files::cannot(
+                      "read", entry.path.substr(entry.path.find('/', 2) + 1))));
+    }
+    for (const auto& part :
+         {entry.path, std::to_string(entry.mode), entry.link})
+      all.add({part.c_str(), part.size() + 1});
+  }
+  sources.fingerprint = all.finish();
+  return sources;
 }
 
 result<build_context> read_build_context(const model& source,
                                          const image_request& request,
                                          bool pulls) {
-  auto build = request.build;
-  build_context made{json_object{{"name", request.name}},
-                     {{".", S_IFDIR | 0755}}};
-  const fs::path root = build["context"].text();
-  auto dockerfile = dockerfile_of(build);
-  if (root.is_absolute() && !dockerfile)
-    return dockerfile.error();
-  auto place
-    = root.is_absolute() ? add_directory(
-        made, root, root / (build["dockerfile"].text() + ".dockerignore"))
-                         : root.string();
-  auto others = place ? add_other_contexts(made, build["additional_contexts"])
-                      : place.error();
-  if (auto bad = others ? check_context_size(made) : others.error())
-    return bad;
-  auto words = build_arguments(
-    build.set("additional_contexts", *others),
-    source.project["services"][request.service]["platform"].text());
-  if (root.is_absolute() || !build["dockerfile_inline"].is_null())
-    made.request.set("dockerfile", *dockerfile);
-  else
-    words.push_back("--file=" + build["dockerfile"].text());
-  made.request.set("context", *place).set("arguments", to_json_array(words));
-  if (auto failed = hash_sources(made))
+  const auto& build = request.build;
+  build_context made{json_object{}};
+  auto options = frontend_options(
+    build, source.project["services"][request.service]["platform"].text());
+  if (auto failed = add_contexts(made, build, options))
     return failed;
-  // After the fingerprint, so that a later `up` without --pull keeps this
+  made.request.set("options", options);
+  // What follows is no part of it, so a later `up` without --pull keeps this
   // image.
-  if (pulls)
-    words.emplace_back("--pull=always");
-  if (const auto& network = build["network"].text();
-      network == "host" || network == "none")
-    made.network = network;
-  if (dockerfile)
-    std::ranges::move(add_pulled_images(made, *dockerfile, build),
-                      std::back_inserter(words));
-  auto inputs = uncached_inputs_of(dockerfile ? *dockerfile : "");
-  made.is_volatile |= pulls || !root.is_absolute() || build["pull"].is_true()
-                      || build["no_cache"].is_true() || inputs.downloads;
-  made.request.set("writes_context", inputs.writes_context);
+  made.recipe = encode_hex(sha256_of(to_json(made.request)));
+  made.definition = made.recipe + to_json(build);
+  pulls = pulls || build["pull"].is_true();
+  made.is_volatile
+    = pulls || build["no_cache"].is_true() || !made.locals.contains("context");
   auto secrets = build_secrets(source, build);
   if (!secrets)
     return secrets.error();
   json_value encoded = json_object{};
   for (const auto& [id, value] : *secrets)
     encoded.set(id, to_base64(value));
-  made.request.set("arguments", to_json_array(words)).set("secrets", encoded);
+  json_array names;
+  for (const auto& [name, local] : made.locals)
+    names.emplace_back(name);
+  const auto& network = build["network"].text();
+  made.request.set("name", request.name)
+    .set("contexts", std::move(names))
+    .set("network", network == "host" || network == "none" ? network : "bridge")
+    .set("pull", pulls)
+    .set("secrets", encoded);
   return made;
 }
 

@@ -7,6 +7,8 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/built_images.hpp"
+#include "runtime/contract/program_build.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/images/build_protocol.hpp"
 #include "runtime/security/crypto.hpp"
@@ -24,6 +26,8 @@ namespace {
 constexpr std::chrono::seconds preferred_host_timeout{5};
 constexpr std::chrono::seconds build_timeout = std::chrono::hours{6};
 constexpr std::chrono::hours storing_timeout{1};
+
+constexpr release_gate<25> buildkit_builds{"builds"};
 
 result<http_response> post_to_leader(site_cluster& cluster,
                                      const json_value& request) {
@@ -44,9 +48,46 @@ result<http_response> post_to_leader(site_cluster& cluster,
   return fail(errc::unreachable, "the leader has no HTTP port");
 }
 
-files::failure send_sources(int stream, const build_context& context) {
+/// Has the masters store an image, or look one up by its source.
+result<json_value> publish_image(site_cluster& cluster,
+                                 const json_value& request) {
+  using clock = std::chrono::steady_clock;
+  auto began = clock::now();
+  // The request states a result, so it is repeated after a failover.
+  for (auto heard = began; clock::now() < began + storing_timeout;) {
+    auto got = post_to_leader(cluster, request);
+    if (!got || got->status == 502 || got->status == 503) {
+      if (clock::now() > heard + cluster.tool.timeout)
+        return got
+                 ? fail(errc::unreachable, std::string{trim_blanks(got->body)})
+                 : got.error();
+      std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    } else if (got->status == 202) {
+      heard = clock::now();
+    } else if (auto body = parse_json(got->body); got->status == 200 && body) {
+      return body;
+    } else {
+      return fail(errc::conflict, std::string{trim_blanks(got->body)});
+    }
+  }
+  return fail(errc::timeout, "the servers have not stored the image in time");
+}
+
+std::string manifest_of(const std::string& reference) {
+  return reference.substr(reference.rfind(':') + 1);
+}
+
+std::vector<uint32_t> ports_in(const json_value& answer) {
+  std::vector<uint32_t> ports;
+  for (const auto& port : answer["ports"].items())
+    ports.push_back(static_cast<uint32_t>(port.number()));
+  return ports;
+}
+
+files::failure send_sources(int stream, const build_context& context,
+                            const std::vector<files::tree_entry>& entries) {
   const files::tree_stream listing{stream};
-  for (const auto& one : context.entries)
+  for (const auto& one : entries)
     if (auto failed = listing.write(one); !failed.empty())
       return failed;
   auto answer
@@ -57,10 +98,10 @@ files::failure send_sources(int stream, const build_context& context) {
   uint64_t bytes = 0;
   for (const auto& index : (*answer)["missing"].items()) {
     auto at = index.number();
-    if (!(at >= 0 && at < static_cast<double>(context.entries.size()))
-        || !S_ISREG(context.entries[static_cast<size_t>(at)].mode))
+    if (!(at >= 0 && at < static_cast<double>(entries.size()))
+        || !S_ISREG(entries[static_cast<size_t>(at)].mode))
       return "the builder asks for a file that it was not offered";
-    missing.push_back(&context.entries[static_cast<size_t>(at)]);
+    missing.push_back(&entries[static_cast<size_t>(at)]);
     bytes += missing.back()->size;
   }
   auto what = std::to_string(missing.size())
@@ -110,7 +151,8 @@ std::set<std::string> suitable_builders(const session::AgentList& agents,
   for (const auto& agent : agents.agents()) {
     const auto& support = agent.isolation();
     if (agent.state() != "attached"
-        || std::ranges::count(support.features(), builds_feature) == 0)
+        || std::ranges::count(support.features(), builds_feature) == 0
+        || !buildkit_builds.is_open(program_build{agent.software()}.version))
       continue;
     const auto& host = agent.info().hostname();
     all.insert(host);
@@ -122,37 +164,25 @@ std::set<std::string> suitable_builders(const session::AgentList& agents,
   return !allowed.empty() ? allowed : !similar.empty() ? similar : all;
 }
 
-cluster_builder::cluster_builder(project_sender& project, uint32_t memory_mib,
-                                 const site_object& login_of,
-                                 std::span<const build_context> contexts)
-  : project_(project), memory_mib_(memory_mib), service_(login_of) {
-  service_.fields.set("image", builder_image);
-  for (const auto& context : contexts)
-    pulled_images_[context.network].insert(context.pulled_images.begin(),
-                                           context.pulled_images.end());
+result<std::vector<uint32_t>>
+ports_of_kept_image(project_sender& project, const std::string& id,
+                    const std::string& reference) {
+  if (!is_built_image(reference))
+    return std::vector<uint32_t>{};
+  auto answer = publish_image(
+    project.cluster, json_object{{"role", project.role()},
+                                 {"name", id.substr(1)},
+                                 {"source", reference},
+                                 {"manifest", manifest_of(reference)}});
+  if (!answer)
+    return answer.error();
+  return ports_in(*answer);
 }
 
-result<std::string> cluster_builder::publish(const json_value& request) {
-  using clock = std::chrono::steady_clock;
-  auto began = clock::now();
-  // The request states a result, so it is repeated after a failover.
-  for (auto heard = began; clock::now() < began + storing_timeout;) {
-    auto got = post_to_leader(project_.cluster, request);
-    if (!got || got->status == 502 || got->status == 503) {
-      if (clock::now() > heard + project_.cluster.tool.timeout)
-        return got
-                 ? fail(errc::unreachable, std::string{trim_blanks(got->body)})
-                 : got.error();
-      std::this_thread::sleep_for(std::chrono::milliseconds{200});
-    } else if (got->status == 202) {
-      heard = clock::now();
-    } else if (auto body = parse_json(got->body); got->status == 200 && body) {
-      return (*body)["image"].text();
-    } else {
-      return fail(errc::conflict, std::string{trim_blanks(got->body)});
-    }
-  }
-  return fail(errc::timeout, "the servers have not stored the image in time");
+cluster_builder::cluster_builder(project_sender& project, uint32_t memory_mib,
+                                 const site_object& login_of)
+  : project_(project), memory_mib_(memory_mib), service_(login_of) {
+  service_.fields.set("image", builder_image);
 }
 
 /// The first is always the same for a project, and so has its cache.
@@ -169,9 +199,9 @@ cluster_builder::choose_hosts(const json_value& constraints) {
   } while (ranked.empty() && project_.cluster.pause_for_startup());
   if (ranked.empty())
     return fail(errc::not_found,
-                "no agent can build: that takes the features images and userns "
-                "(see `agora agents`), and buildah, installed before the agent "
-                "starts. Or give --registry");
+                "no agent can build: that takes release 0.25, the features "
+                "images and userns (see `agora agents`), and runc, installed "
+                "before the agent starts. Or give --registry");
   std::vector<std::string> hosts;
   hosts.reserve(ranked.size());
   for (auto& [rank, host] : ranked)
@@ -201,7 +231,7 @@ cluster_builder::start_job(const std::vector<std::string>& hosts,
   if (const auto& login = service_.fields["container"]["docker"]["pullConfig"];
       !login.is_null())
     variables.set("REGISTRY_LOGIN", login);
-  const auto& pulled = pulled_images_[network_];
+  const auto& pulled = pulled_images_;
   if (!pulled.empty())
     variables.set(images::base_images_variable,
                   join_words({pulled.begin(), pulled.end()}));
@@ -244,61 +274,168 @@ status cluster_builder::start(std::vector<std::string> hosts) {
   return {};
 }
 
-result<std::string> cluster_builder::build(int stream,
-                                           const build_context& context,
-                                           json_value request) {
-  images::write_message(stream, context.request);
-  if (auto failed = send_sources(stream, context); !failed.empty())
-    return fail(errc::io_failed, failed);
-  auto built = images::read_message(stream);
-  if (!built)
-    return built.error();
-  return publish(request.set("manifest", (*built)["image"])
-                   .set("agent", task_.agent_id().value())
-                   .set("task", task_.task_id().value()));
+/// The next job would start without the project's cache while this one has it.
+void cluster_builder::end_job() {
+  constexpr std::chrono::seconds end_timeout{5};
+  if (!std::exchange(container_, std::nullopt))
+    return;
+  job_.reset();
+  auto& cluster = project_.cluster;
+  for (auto until = std::chrono::steady_clock::now() + end_timeout;
+       std::chrono::steady_clock::now() < until;
+       std::this_thread::sleep_for(std::chrono::milliseconds{10}))
+    if (auto task
+        = find_one_task(cluster.masters, cluster.tool.tenant,
+                        task_.task_id().value(), among_several::choose);
+        !task || task->has_ended_ns())
+      return;
 }
 
-json_value cluster_builder::lookup_of(const build_context& context) const {
+json_value cluster_builder::lookup_of(const build_context& context,
+                                      const std::string& source) const {
   return json_object{{"role", project_.role()},
                      {"name", context.request["name"]},
-                     {"source", context.fingerprint}};
+                     {"source", source}};
 }
 
-status cluster_builder::renew(const build_context& context) {
-  auto image = publish(lookup_of(context));
-  if (!image)
-    return image.error();
-  return image->empty()
-           ? fail(errc::conflict, "its image has expired during "
-                                  "the other builds; run `agora up` again")
-           : status{};
+/// The last image of a recipe tells which files its steps name. So the masters
+/// are asked twice, and the tool reads no Dockerfile.
+/// @returns an empty answer if the sources must be built.
+result<cluster_builder::image_note>
+cluster_builder::find_image(const build_context& context) {
+  auto last
+    = publish_image(project_.cluster, lookup_of(context, context.recipe));
+  if (!last)
+    return last.error();
+  auto inputs = parse_json((*last)["inputs"].text());
+  if (!inputs || (*inputs)["downloads"].is_true() || context.is_volatile)
+    return image_note{};
+  auto sources = context.read_sources(*inputs);
+  if (!sources)
+    return sources.error();
+  auto request = lookup_of(context, sources->fingerprint);
+  auto answer = publish_image(project_.cluster, request);
+  if (!answer)
+    return answer.error();
+  return image_note{std::move(request), std::move(*answer)};
 }
 
-result<std::string> cluster_builder::image_for(const build_context& context) {
-  const auto& name = context.request["name"].text();
-  auto request = lookup_of(context);
-  auto image = publish(request);
-  if (!image || (!image->empty() && !context.is_volatile))
-    return image;
+/// @returns no image if the builder's answer is `needs`.
+result<cluster_builder::image_note>
+cluster_builder::build(int stream, const build_context& context) {
+  images::write_message(stream, context.request);
+  auto answer = images::read_message(stream);
+  if (!answer)
+    return answer.error();
+  auto inputs = parse_json((*answer)["inputs"].text());
+  if (!inputs)
+    return image_note{{}, *answer};
+  auto sources = context.read_sources(*inputs);
+  if (!sources)
+    return sources.error();
+  if (auto failed = send_sources(stream, context, sources->entries);
+      !failed.empty())
+    return fail(errc::io_failed, failed);
+  answer = images::read_message(stream);
+  if (!answer)
+    return answer.error();
+  if ((*answer)["image"].is_null())
+    return image_note{{}, *answer};
+  auto request = lookup_of(context, sources->fingerprint)
+                   .set("manifest", (*answer)["image"]);
+  answer
+    = publish_image(project_.cluster, json_value{request}
+                                        .set("agent", task_.agent_id().value())
+                                        .set("task", task_.task_id().value()));
+  if (answer)
+    answer = publish_image(project_.cluster,
+                           json_value{request}.set("source", context.recipe));
+  if (!answer)
+    return answer.error();
+  return image_note{std::move(request), std::move(*answer)};
+}
+
+result<cluster_builder::image_note>
+cluster_builder::make_image(const build_context& context) {
+  // The ONBUILD steps of a base image may name further ones.
+  constexpr int attempts_limit = 8;
   auto hosts = choose_hosts(context.constraints);
   if (!hosts)
     return hosts.error();
   // A build must not inherit the host's network from an earlier one.
-  if (std::exchange(network_, context.network) != context.network
+  if (const auto& network = context.request["network"].text();
+      std::exchange(network_, network) != network
       || (container_
-          && std::ranges::count(*hosts, container_->agent.host) == 0))
-    container_.reset();
-  if (auto failed = container_ ? status{} : start(std::move(*hosts)))
-    return failed;
-  print_site_messages("building ",
-                      {"/" + name + " on " + container_->agent.host});
-  image = std::string{};
-  auto failed = container_->run({"build"}, [&](int stream) {
-    image = build(stream, context, request);
-    return image ? files::failure{} : text_of(image.error());
-  });
-  // What the builder has said explains more than its exit code.
-  return failed && image ? failed : image;
+          && std::ranges::count(*hosts, container_->agent.host) == 0)) {
+    end_job();
+    pulled_images_.clear();
+  }
+  for (int attempt = 0; attempt < attempts_limit; ++attempt) {
+    if (auto failed = container_ ? status{} : start(*hosts))
+      return failed;
+    if (attempt == 0)
+      print_site_messages("building ", {"/" + context.request["name"].text()
+                                        + " on " + container_->agent.host});
+    result<image_note> made = image_note{};
+    auto failed = container_->run({"build"}, [&](int stream) {
+      made = build(stream, context);
+      return made ? files::failure{} : text_of(made.error());
+    });
+    if (!made || made->answer["needs"].is_null())
+      // What the builder has said explains more than its exit code.
+      return failed && made ? failed : made;
+    for (const auto& image : made->answer["needs"].items())
+      if (pulled_images_.insert(image.text()).second)
+        print_site_messages("pulling ", {image.text()});
+    end_job();
+  }
+  return fail(errc::conflict, "its base images name ever more images");
+}
+
+result<built_image> cluster_builder::image_for(const build_context& context) {
+  auto definition = context.definition + to_json(context.constraints);
+  auto twin = images_.find(definition);
+  result<image_note> note = image_note{};
+  if (twin == images_.end())
+    note = find_image(context);
+  else
+    note = share_image(twin->second, context);
+  if (note && note->answer["image"].is_null())
+    note = make_image(context);
+  if (!note)
+    return note.error();
+  images_.emplace(definition, *note);
+  return built_image{note->answer["image"].text(), ports_in(note->answer)};
+}
+
+/// Notes the image of one service for another, which is built the same way.
+result<cluster_builder::image_note>
+cluster_builder::share_image(const image_note& twin,
+                             const build_context& context) {
+  image_note note;
+  for (const auto& source : {context.recipe, twin.request["source"].text()}) {
+    note.request = lookup_of(context, source)
+                     .set("manifest", manifest_of(twin.answer["image"].text()));
+    auto answer = publish_image(project_.cluster, note.request);
+    if (!answer)
+      return answer.error();
+    note.answer = std::move(*answer);
+  }
+  return note;
+}
+
+status cluster_builder::renew_images() {
+  // The only image has just been stored.
+  if (images_.size() > 1)
+    for (const auto& [definition, note] : images_)
+      if (auto answer = publish_image(project_.cluster, note.request);
+          !answer || (*answer)["image"].is_null())
+        return fail(errc::conflict,
+                    "the image of /" + note.request["name"].text()
+                      + " was not kept during the other builds"
+                      + (answer ? "" : ": " + text_of(answer.error()))
+                      + "; run `agora up` again");
+  return {};
 }
 
 } // namespace agora::compose

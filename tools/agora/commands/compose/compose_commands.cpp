@@ -29,6 +29,8 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
               "MiB that a build in the cluster requests, and may use");
     up.repeated("--domain", flags->domains, "[SERVICE=]NAME",
                 "serve it at this name, also after later ups; none ends that");
+    up.repeated("--port", flags->ports, "[SERVICE=]NUMBER",
+                "its port, also after later ups; none returns to the image's");
     up.flag("--wait", app.wait,
             "wait for the deployment; fail unless all services then work");
     up.flag(

@@ -25,6 +25,7 @@ struct project_flags {
   /// In MiB; 0 for the default.
   uint32_t build_mem = 0;
   std::vector<std::string> domains;
+  std::vector<std::string> ports;
   bool detach = false;
   bool remove_orphans = false;
   bool volumes = false;

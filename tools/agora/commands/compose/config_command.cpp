@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/config_command.hpp"
 
-#include "actors/projects/compose/model/dockerfile.hpp"
+#include "actors/projects/compose/model/served_ports.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/yaml/yaml_writer.hpp"
 
@@ -16,13 +16,12 @@ namespace {
 
 tool_exit print_compose_config(const tool_settings& tool,
                                const compose::model_options& options,
-                               const std::vector<std::string>& domains) {
+                               const compose::serving_wishes& wishes) {
   auto model = read_project(options);
   if (!model)
     return report(model.error());
-  for (const auto& domain : domains)
-    if (auto added = compose::add_domain(*model, domain, true); !added)
-      return report(added.error());
+  if (auto applied = compose::apply_serving_wishes(*model, wishes); !applied)
+    return report(applied.error());
   auto text
     = tool.json()
         ? printable_json(to_json(model->project, json_layout::indented)) + "\n"
@@ -68,11 +67,14 @@ void add_compose_config_command(command& parent, const tool_settings& tool) {
     = parent.subcommand("config", "Prints a Compose project with its files "
                                   "merged and its variables replaced.");
   add_project_options(cmd, *options);
-  auto domains = std::make_shared<std::vector<std::string>>();
-  cmd.repeated("--domain", *domains, "[SERVICE=]NAME",
+  auto wishes = std::make_shared<compose::serving_wishes>();
+  wishes->is_deployed = false;
+  cmd.repeated("--domain", wishes->domains, "[SERVICE=]NAME",
                "add this domain, as `up` does");
-  cmd.on_run([&tool, options, domains] {
-    return static_cast<int>(print_compose_config(tool, *options, *domains));
+  cmd.repeated("--port", wishes->ports, "[SERVICE=]NUMBER",
+               "add this port, as `up` does");
+  cmd.on_run([&tool, options, wishes] {
+    return static_cast<int>(print_compose_config(tool, *options, *wishes));
   });
 }
 

@@ -81,4 +81,51 @@ bool ignore_rules::may_keep_below(std::string_view path) const {
   });
 }
 
+void named_paths::add(std::string_view pattern) {
+  // Links that lead to each other would add patterns without end.
+  constexpr size_t patterns_limit = 1000;
+  constexpr size_t parts_limit = 64;
+  path_parts parts;
+  for (const auto& part : split_words(
+         (std::filesystem::path{"/"} / pattern).lexically_normal().native(),
+         "/")) {
+    if (part != "**" && part.find("**") != std::string::npos)
+      break;
+    // Go and fnmatch disagree about classes.
+    parts.push_back(part.find('[') == std::string::npos ? part : "*");
+  }
+  if (parts.size() > parts_limit || patterns_.size() >= patterns_limit)
+    parts.clear();
+  patterns_.insert(std::move(parts));
+}
+
+bool named_paths::has(std::string_view path) const {
+  auto parts = split_words(path, "/");
+  return std::ranges::any_of(patterns_, [&](const path_parts& pattern) {
+    return pattern.empty() || match_parts(pattern, parts).is_whole;
+  });
+}
+
+bool named_paths::may_have_below(std::string_view path) const {
+  auto parts = split_words(path, "/");
+  return std::ranges::any_of(patterns_, [&](const path_parts& pattern) {
+    return pattern.empty() || match_parts(pattern, parts).may_continue;
+  });
+}
+
+void named_paths::follow(std::string_view link, std::string_view target) {
+  auto parts = split_words(link, "/");
+  auto resolved = std::filesystem::path{link}.parent_path() / target;
+  std::vector<std::string> found;
+  for (const auto& pattern : patterns_)
+    if (auto rest = pattern.begin() + std::min(ssize(parts), ssize(pattern));
+        std::equal(pattern.begin(), rest, parts.begin(), parts.end(),
+                   [](const std::string& wanted, const std::string& name) {
+                     return ::fnmatch(wanted.c_str(), name.c_str(), 0) == 0;
+                   }))
+      found.push_back(resolved / join_words({rest, pattern.end()}, "/"));
+  for (const auto& pattern : found)
+    add(pattern);
+}
+
 } // namespace agora::compose

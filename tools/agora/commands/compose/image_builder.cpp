@@ -5,11 +5,14 @@
 #include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/images/build_protocol.hpp"
 #include "runtime/node/node_program.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include <sys/wait.h>
 
+#include <algorithm>
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <spawn.h>
@@ -30,6 +33,9 @@ result<std::string> run_buildah(std::vector<std::string> words,
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+  if (words[0] == "inspect")
+    ::posix_spawn_file_actions_addopen(
+      &actions, STDOUT_FILENO, result_file.c_str(), O_WRONLY | O_CREAT, 0600);
   ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
   pid_t child = 0;
   auto error = ::posix_spawnp(&child, program.c_str(), &actions, nullptr,
@@ -39,7 +45,7 @@ result<std::string> run_buildah(std::vector<std::string> words,
     return fail(errc::io_failed, "cannot run buildah; install that package");
   if (int outcome = 0; ::waitpid(child, &outcome, 0) < 0 || outcome != 0)
     return fail(errc::io_failed, "`buildah " + words[0] + "` has failed");
-  auto text = read_text_file(result_file, 1024);
+  auto text = read_text_file(result_file, size_t{1} << 20);
   if (!text)
     return text;
   return text->substr(0, text->find('\n'));
@@ -47,6 +53,40 @@ result<std::string> run_buildah(std::vector<std::string> words,
 
 const std::string& secret_id(const json_value& use) {
   return use[use["target"].text().empty() ? "source" : "target"].text();
+}
+
+/// buildah 1.28 does not notice that the files of a bind mount have changed.
+bool may_bind_files(const json_value& build) {
+  auto text = dockerfile_of(build);
+  return text
+         && std::ranges::any_of(
+           split_words(*text, " \t\n"), [](const auto& word) {
+             return word.starts_with("--mount=")
+                    && word.find("type=cache") == std::string::npos
+                    && word.find("type=secret") == std::string::npos;
+           });
+}
+
+/// buildah's command for a service's `build`, without its files and secrets.
+std::vector<std::string> build_arguments(const json_value& build,
+                                         const std::string& platform) {
+  // The OCI format has no HEALTHCHECK.
+  std::vector<std::string> words{"build", "--format=docker", "--layers",
+                                 build["pull"].is_true() ? "--pull=always"
+                                                         : "--pull=missing"};
+  if (build["no_cache"].is_true() || may_bind_files(build))
+    words.emplace_back("--no-cache");
+  if (!build["target"].text().empty())
+    words.push_back("--target=" + build["target"].text());
+  for (auto [key, flag] : {std::pair{"args", "--build-arg"},
+                           {"labels", "--label"},
+                           {"additional_contexts", "--build-context"}})
+    for (const auto& [name, value] : build[key].members())
+      if (!value.is_null())
+        words.push_back(join_words({flag, name, value.text()}, "="));
+  if (!platform.empty())
+    words.push_back("--platform=" + platform);
+  return words;
 }
 
 /// @returns the image's id in buildah's store.
@@ -86,6 +126,17 @@ result<std::string> build_locally(const model& source,
   return run_buildah(std::move(words), scratch + "/id");
 }
 
+result<std::vector<uint32_t>> inspect_ports(const std::string& id,
+                                            const std::string& scratch) {
+  auto text
+    = run_buildah({"inspect", "--type=image", "--format={{.Config}}", id},
+                  scratch + "/config");
+  auto configuration = text ? parse_json(*text) : text.error();
+  if (!configuration)
+    return configuration.error();
+  return images::tcp_ports_of(*configuration);
+}
+
 result<std::string> push_image(const std::string& id,
                                const std::string& repository,
                                const std::string& scratch) {
@@ -102,29 +153,6 @@ result<std::string> push_image(const std::string& id,
 }
 
 } // namespace
-
-std::vector<std::string> build_arguments(const json_value& build,
-                                         const std::string& platform) {
-  // The OCI format has no HEALTHCHECK.
-  std::vector<std::string> words{"build", "--format=docker", "--layers",
-                                 build["pull"].is_true() ? "--pull=always"
-                                                         : "--pull=missing"};
-  auto dockerfile = dockerfile_of(build);
-  if (build["no_cache"].is_true()
-      || (dockerfile && uncached_inputs_of(*dockerfile).binds))
-    words.emplace_back("--no-cache");
-  if (!build["target"].text().empty())
-    words.push_back("--target=" + build["target"].text());
-  for (auto [key, flag] : {std::pair{"args", "--build-arg"},
-                           {"labels", "--label"},
-                           {"additional_contexts", "--build-context"}})
-    for (const auto& [name, value] : build[key].members())
-      if (!value.is_null())
-        words.push_back(join_words({flag, name, value.text()}, "="));
-  if (!platform.empty())
-    words.push_back("--platform=" + platform);
-  return words;
-}
 
 result<std::map<std::string, std::string>>
 build_secrets(const model& source, const json_value& build) {
@@ -150,7 +178,7 @@ build_secrets(const model& source, const json_value& build) {
   return values;
 }
 
-result<std::string> build_image(const model& source,
+result<built_image> build_image(const model& source,
                                 const image_request& request,
                                 const std::string& registry) {
   std::error_code ignored;
@@ -159,10 +187,13 @@ result<std::string> build_image(const model& source,
   if (::mkdtemp(scratch.data()) == nullptr)
     return fail(errc::io_failed, "cannot create " + scratch);
   auto id = build_locally(source, request, scratch);
-  auto image
-    = id ? push_image(*id, registry + "/" + request.name, scratch) : id;
+  auto ports = id ? inspect_ports(*id, scratch) : id.error();
+  auto image = ports ? push_image(*id, registry + "/" + request.name, scratch)
+                     : ports.error();
   std::filesystem::remove_all(scratch, ignored);
-  return image;
+  if (!image)
+    return image.error();
+  return built_image{std::move(*image), std::move(*ports)};
 }
 
 } // namespace agora::compose

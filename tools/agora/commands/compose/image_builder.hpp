@@ -6,12 +6,14 @@
 
 namespace agora::compose {
 
-/// buildah's command for a service's `build`, without its files and secrets.
-/// @param platform Empty for the builder's own.
-std::vector<std::string> build_arguments(const json_value& build,
-                                         const std::string& platform);
+struct built_image {
+  std::string reference;
+  /// The TCP ports that it exposes.
+  std::vector<uint32_t> ports;
+};
 
-/// The values of its secrets, by the ids that its Dockerfile has for them.
+/// The values of a build's secrets, by the ids that its Dockerfile has for
+/// them.
 result<std::map<std::string, std::string>>
 build_secrets(const model& source, const json_value& build);
 
@@ -19,7 +21,7 @@ build_secrets(const model& source, const json_value& build);
 /// error.
 /// @returns "REGISTRY/NAME@DIGEST", the same for unchanged sources as long as
 ///          buildah has its cache.
-result<std::string> build_image(const model& source,
+result<built_image> build_image(const model& source,
                                 const image_request& request,
                                 const std::string& registry);
 

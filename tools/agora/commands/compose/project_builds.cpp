@@ -30,11 +30,12 @@ status about_build(const image_request& request, const status& why) {
               request.service + ": " + text_of(why) + "; nothing was changed");
 }
 
-status build_in_cluster(project_sender& project, const model& source,
-                        const std::vector<image_request>& requests,
-                        const project_flags& flags,
-                        const Question::Build& asked, Answer& built) {
-  // All are read first, so that none is uploaded if another is refused.
+result<std::vector<built_image>>
+build_in_cluster(project_sender& project, const model& source,
+                 const std::vector<image_request>& requests,
+                 const project_flags& flags, const Question::Build& asked,
+                 Answer& built) {
+  // All are read first, so that none is built if another has no Dockerfile.
   std::vector<build_context> contexts;
   for (size_t i = 0; i < requests.size(); ++i) {
     auto context
@@ -49,18 +50,33 @@ status build_in_cluster(project_sender& project, const model& source,
   auto login = decode_object(asked.login(), project.jobs.tenant());
   if (!login)
     return login.error();
-  cluster_builder builder{project, flags.build_mem, *login, contexts};
+  cluster_builder builder{project, flags.build_mem, *login};
+  std::vector<built_image> images;
   for (size_t i = 0; i < contexts.size(); ++i) {
     auto image = builder.image_for(contexts[i]);
     if (!image)
       return about_build(requests[i], image.error());
-    (*built.mutable_images())[requests[i].name] = std::move(*image);
+    images.push_back(std::move(*image));
   }
   built.set_is_new(builder.has_built());
-  for (size_t i = 0; built.is_new() && i + 1 < contexts.size(); ++i)
-    if (auto gone = builder.renew(contexts[i]))
-      return about_build(requests[i], gone);
-  return {};
+  if (auto gone = built.is_new() ? builder.renew_images() : status{})
+    return gone;
+  return images;
+}
+
+result<std::vector<built_image>>
+build_for_registry(const model& source,
+                   const std::vector<image_request>& requests,
+                   const std::string& registry, Answer& built) {
+  std::vector<built_image> images;
+  for (const auto& request : requests) {
+    auto image = build_image(source, request, registry);
+    if (!image)
+      return about_build(request, image.error());
+    images.push_back(std::move(*image));
+  }
+  built.set_is_new(true);
+  return images;
 }
 
 } // namespace
@@ -78,7 +94,8 @@ status check_build_flags(const project_flags& flags, const app_settings& app) {
 
 status build_images(project_sender& project, const model& source,
                     const translation& site, const project_flags& flags,
-                    const Question::Build& asked, Answer& built) {
+                    const Question::Build& asked, Answer& built,
+                    exposed_ports& exposed) {
   std::vector<image_request> requests;
   for (const auto& image : asked.images()) {
     auto found
@@ -87,15 +104,16 @@ status build_images(project_sender& project, const model& source,
       return fail(errc::malformed_message, "no service builds " + image.name());
     requests.push_back(*found);
   }
-  if (flags.registry.empty())
-    return build_in_cluster(project, source, requests, flags, asked, built);
-  for (const auto& request : requests) {
-    auto image = build_image(source, request, flags.registry);
-    if (!image)
-      return about_build(request, image.error());
-    (*built.mutable_images())[request.name] = std::move(*image);
+  auto images
+    = flags.registry.empty()
+        ? build_in_cluster(project, source, requests, flags, asked, built)
+        : build_for_registry(source, requests, flags.registry, built);
+  if (!images)
+    return images.error();
+  for (size_t i = 0; i < requests.size(); ++i) {
+    (*built.mutable_images())[requests[i].name] = (*images)[i].reference;
+    exposed["/" + requests[i].name] = (*images)[i].ports;
   }
-  built.set_is_new(true);
   return {};
 }
 

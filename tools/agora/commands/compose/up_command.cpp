@@ -1,15 +1,16 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/projects/compose/model/dockerfile.hpp"
+#include "actors/projects/compose/model/served_ports.hpp"
+#include "actors/projects/compose/translation/drafts.hpp"
 #include "actors/projects/compose/translation/settings_planner.hpp"
 #include "actors/projects/compose/translation/translation_codec.hpp"
-#include "actors/projects/planner/project_steps.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/crypto.hpp"
 #include "tools/agora/commands/compose/bind_sender.hpp"
+#include "tools/agora/commands/compose/cluster_builder.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
 #include "tools/agora/commands/compose/project_builds.hpp"
 #include "tools/agora/commands/compose/project_source.hpp"
@@ -33,41 +34,6 @@ std::string folder_identity(const std::string& folder) {
   return encode_hex(sha256_of(join_words({machine ? *machine : "", host.data(),
                                           std::to_string(::getuid()), folder}))
                       .substr(0, identity_bytes));
-}
-
-/// Applies --domain to the model. Without the flag, a service keeps the domain
-/// that an earlier one has given it, so that a plain `up` ends no site.
-status apply_domains(model& source, const Question::Translate& asked,
-                     std::vector<std::string> flags) {
-  auto keeps = flags.empty();
-  for (const auto& flag : asked.domains()) {
-    auto name = flag.substr(0, flag.find('='));
-    if (!keeps || std::ranges::count(source.inactive_services, name) > 0)
-      continue;
-    if (source.project["services"][name].is_null())
-      return fail(
-        errc::conflict,
-        join_words({"the service", name, "is gone, and has the domain",
-                    flag.substr(flag.find('=') + 1)
-                      + "; give that to another one with --domain, "
-                        "or give --domain none"}));
-    flags.push_back(flag);
-  }
-  std::erase(flags, "none");
-  for (const auto& flag : flags) {
-    // Only a secure cluster has certificates.
-    auto name = add_domain(source, flag, uses_tls());
-    if (!name)
-      return name.error();
-    auto services = source.project["services"];
-    auto service = services[*name];
-    json_value labels = service["labels"].members();
-    auto noted = split_words(labels[domains_label].text());
-    noted.push_back(*name + "=" + flag.substr(flag.find('=') + 1));
-    service.set("labels", labels.set(domains_label, join_words(noted)));
-    source.project.set("services", services.set(*name, service));
-  }
-  return {};
 }
 
 /// The settings of an uploaded repository could make git run anything.
@@ -110,19 +76,52 @@ struct project_files {
   project_sender& project;
   const model& read;
   const project_flags& flags;
-  /// With its domains.
+  /// With its domains and ports.
   model source = {};
   translation site = {};
+  /// By the id of a service whose image is known.
+  exposed_ports exposed = {};
+
+  result<serving_wishes> wishes_for(const Question::Translate& asked) {
+    serving_wishes wishes{flags.domains,
+                          flags.ports,
+                          {asked.domains().begin(), asked.domains().end()}};
+    wishes.is_https_only = uses_tls();
+    translator::project_draft names{read, project.options};
+    names.out.group = project.group;
+    for (const auto& [name, service] : read.project["services"].members()) {
+      auto id = names.id_of_service(name);
+      auto& facts = wishes.facts[name];
+      if (asked.ports().contains(id))
+        facts.deployed = asked.ports().at(id);
+      facts.was_flagged = std::ranges::count(asked.flagged_ports(), id) > 0;
+      if (project.options.awaits_image_volumes || project.settings.dry_run
+          || service["build"].is_null())
+        continue;
+      if (!exposed.contains(id) && asked.images().contains(id)) {
+        auto ports = ports_of_kept_image(project, id, asked.images().at(id));
+        if (!ports)
+          return ports.error();
+        exposed[id] = std::move(*ports);
+      }
+      facts.exposed = exposed[id];
+    }
+    return wishes;
+  }
 
   status translate_for(const Question::Translate& asked, Answer& given) {
     source = read;
-    if (auto bad = apply_domains(source, asked, flags.domains))
-      return bad;
+    auto wishes = wishes_for(asked);
+    auto awaits_ports
+      = wishes ? apply_serving_wishes(source, *wishes) : wishes.error();
+    if (!awaits_ports)
+      return awaits_ports.error();
     site = translate(source, project.options);
     auto bad = site.needs_decision() ? status{} : check_sync_flags(site, flags);
     if (!bad && !site.needs_decision())
       bad = size_new_binds(site, project.options);
     *given.mutable_translation() = encode_translation(source, site);
+    given.mutable_translation()->set_awaits_ports(*awaits_ports);
     return bad;
   }
 
@@ -130,8 +129,8 @@ struct project_files {
     if (question.has_translate())
       return translate_for(question.translate(), given);
     if (question.has_build())
-      return build_images(project, source, site, flags, question.build(),
-                          given);
+      return build_images(project, source, site, flags, question.build(), given,
+                          exposed);
     for (const auto& service : question.send_binds().services())
       if (auto failed = send_binds(project, site, flags, service, given))
         return fail(code_of(failed),

@@ -29,6 +29,7 @@ project_flags flags_of_upload(const planning::ProjectUpload& wish) {
   flags.project.profiles = split_words(wish.profile(), ",");
   flags.project.overrides = split_words(wish.override(), ",");
   flags.domains = split_words(wish.domain(), ",");
+  flags.ports = split_words(wish.port(), ",");
   flags.build = wish.build();
   flags.remove_orphans = wish.remove_orphans();
   if (!wish.commit().empty())
