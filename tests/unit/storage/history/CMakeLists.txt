@@ -3,6 +3,7 @@
 agora_test(storage_history_test
   SOURCES clock_test.cpp continuity_test.cpp damage_test.cpp directory_test.cpp
           flood_test.cpp queries_test.cpp use_test.cpp
+          ${PROJECT_SOURCE_DIR}/actors/frameworks/kit/commit_journal.cpp
           ${PROJECT_SOURCE_DIR}/actors/frameworks/kit/commit_queue.cpp
           ${PROJECT_SOURCE_DIR}/actors/frameworks/kit/state_budget.cpp
   DEPENDS agora::storage_history agora::runtime_json)
