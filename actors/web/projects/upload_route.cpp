@@ -175,9 +175,9 @@ public:
     if (owners_.size() >= uploads_limit
         || owners_.count(owner) >= limit_of_owner
         || !lane_.post(std::move(job)))
-      return coded_error(
-        fail(errc::limit_reached, "too many uploads are running: at most 8 on "
-                                  "a master, and 4 of a tenant or project"));
+      return coded_error(fail(errc::limit_reached,
+                              "too many uploads are running: at most 8 on "
+                              "a master, and 4 of a tenant or project"));
     owners_.insert(std::move(owner));
     return mesos::answered();
   }
