@@ -57,12 +57,13 @@ std::string destination_of(const target_planner& facts,
   return {};
 }
 
-/// Whether another instance of the user's app has its volumes elsewhere.
+/// Whether another instance of the user's app runs on volumes elsewhere.
 bool has_peer_beside(const target_planner& facts, const json_value& user,
                      const std::string& agent) {
   return std::ranges::any_of(facts.users, [&](const json_value& peer) {
     if (peer["id"].text() != user["id"].text()
-        || peer["role"].text() != user["role"].text())
+        || peer["role"].text() != user["role"].text()
+        || peer["isSuspended"].is_true() || peer["awaitsData"].is_true())
       return false;
     auto place = destination_of(facts, peer);
     return !place.empty() && place != agent;

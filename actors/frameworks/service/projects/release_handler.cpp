@@ -148,6 +148,8 @@ ReleaseRecord release_handler::cancel(ReleaseRecord release,
     if (!found.errors.empty())
       return;
     release.set_was_cancelled(true);
+    // A plan from before now would lack the apps that this removes.
+    release.set_asked_at(context_.now);
     if (plan.release.has_restores())
       release.set_rolled_back_by(next_number(group));
     give_up(release, why, failure_kind::cancelled);

@@ -93,6 +93,9 @@ TEST_F(VolumeUsersTest, ADrainRefusesToLeaveAnAppsOnlyInstance) {
   add_volume("/1", "a");
   add_user("'placement':{'constraints':[{'field':'hostname','kind':'IS',"
            "'value':'a'}]},'volumes':['1']");
+  // What a scale has left is no instance.
+  add_volume("/2", "b");
+  add_user("'isSuspended':true,'volumes':['2']");
   volume::SetTransfer change;
   EXPECT_EQ(code_of(planner.narrow_drain("a", change)), errc::conflict);
 }

@@ -345,7 +345,8 @@ http_response release_site(api_call& call,
                                    + " has begun meanwhile");
   // Otherwise the pipeline with the longer build would win, whatever its
   // commit.
-  if (asked["yields"].is_true() && !list.empty()
+  if (!list.empty()
+      && (asked["yields"].is_true() || latest_release(list)->was_cancelled())
       && latest_release(list)->asked_at() > release.asked_at()
       // A clock that was set back must not hold up all releases.
       && latest_release(list)->asked_at() <= call.now())

@@ -181,6 +181,15 @@ TEST_F(ProjectReleaseTest, CancellingKeepsWhatAnEarlierFailureHasLeftServing) {
   EXPECT_THAT(jobs, ElementsAre("/shop/m"));
 }
 
+TEST_F(ProjectReleaseTest, APlanFromBeforeACancellationIsRefused) {
+  release({app("web", "1")});
+  pass(10'000);
+  EXPECT_EQ(cancel().status, 200);
+  finish();
+  EXPECT_EQ(try_release({app("new", "2")}, "'ageSeconds':5,").status, 409);
+  EXPECT_EQ(try_release({app("new", "2")}).status, 200);
+}
+
 TEST_F(ProjectReleaseTest, CancellingDestroysNoData) {
   release({app("db", "1",
                "'container':{'volumes':[{'containerPath':'data','mode':'RW',"
