@@ -33,7 +33,7 @@ add_v2_init() {
   mkdir -p "$1"/{etc,proc,sys,dev,tmp}
   printf '%s\n' root:x:0:0::/tmp:/bin/sh nobody:x:65534:65534::/:/bin/sh >"$1/etc/passwd"
   cp "$kernel"/lib/modules/*/kernel/{fs/overlayfs/overlay,net/ipv4/{inet,tcp,udp}_diag}.ko "$1"
-  cp tests/containers/guest_{checks,lending,packages}.sh "$1"
+  cp tests/containers/guest_{builds,checks,lending,packages}.sh "$1"
   cp tests/containers/v2_guest_init "$1/init"
 }
 
@@ -41,4 +41,15 @@ add_v2_init() {
 boot_root() {
   (cd "$1" && find . | "$2" cpio -o -H newc 2>/dev/null) >"${1%/*}/initrd"
   boot "${1%/*}/log" "$3" -initrd "${1%/*}/initrd"
+}
+
+# boot_disk ROOT KERNEL_OPTIONS: boots a directory as a disk with ext4.
+boot_disk() {
+  local disk=${1%/*}/disk
+  rm -f "$disk"
+  touch "$1/switched"
+  mke2fs -q -t ext4 -d "$1" "$disk" 4G
+  boot "${1%/*}/log" "root=/dev/nvme0n1 rw rootwait init=/init $2" \
+    -drive "file=$disk,format=raw,if=none,id=disk,cache=unsafe" \
+    -device nvme,drive=disk,serial=1
 }
