@@ -86,7 +86,7 @@ class Debian12Test(unittest.TestCase):
         owners = self.shell("""
             tar xf agora-*.tar.gz
             export LD_LIBRARY_PATH=$(echo /usr/lib/*-linux-gnu)
-            rm agora-*/bin/agora-shim
+            rm agora-*/bin/agora-{shim,buildkit}
             ldd -r "$PWD"/agora-*/{bin/*,lib/libmesos.so} >loaded 2>&1
             if grep -E 'not found|undefined' loaded; then exit 1; fi
             for name in $(awk '/=>/ && !/=> .tmp/ {print $1}' loaded); do
