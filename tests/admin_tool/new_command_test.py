@@ -218,6 +218,18 @@ class NewCommandTest(unittest.TestCase):
                     "build": "react-scripts build"}))]:
             self.assertIn(command, self.new(files))
 
+    def test_secrets_are_ignored_in_every_folder_and_language(self):
+        login = {".npmrc": "//a.example/:_authToken=x"}
+        for files in PYTHON, RUBY, GO, node():
+            self.new({**files, **login})
+            rules = (self.folder / ".dockerignore").read_text().split()
+            self.assertLessEqual(
+                {"**/*.env", "**/.envrc", "**/.netrc", "**/.npmrc"}, set(rules))
+            self.assertNotIn("!.npmrc", rules)
+        self.assertIn(".npmrc", self.new({**node(), ".npmrc": "fund=false"}))
+        self.assertRegex((self.folder / ".dockerignore").read_text(),
+                         r"(?s)\*\*/\.npmrc\n.*!\.npmrc\n")
+
     def test_files_are_read_however_they_were_saved(self):
         files = {"requirements.txt": "-r more.txt\n", "Procfile": "web: é\n",
                  ".python-version": "3.12\n"}

@@ -118,7 +118,7 @@ class TemplatesTest(unittest.TestCase):
         self.folder.mkdir()
         self.addCleanup(shutil.rmtree, self.folder)
         self.addCleanup(self.type, f"agora down -p {project} || :")
-        self.write({".env": "WORD=laptop", **files})
+        self.write({".env": "WORD=laptop", "config/live.env": "", **files})
 
     def write(self, files):
         for name, text in files.items():
@@ -138,7 +138,7 @@ class TemplatesTest(unittest.TestCase):
         said = self.type(f"agora new {flags}; agora up --wait "
                          f"--domain {self.folder.name}.example")
         self.assertNotRegex(said, "differs:|agora: warning")
-        self.inside("test ! -e /app/.env")
+        self.inside("test ! -e /app/.env -a ! -e /app/config/live.env")
 
     def inside(self, command):
         return self.type(

@@ -100,12 +100,12 @@ void install_node_modules(recipe& image, const json_value& package,
   std::string mount;
   if (image.mounts_npmrc) {
     mount = "--mount=type=secret,id=npmrc,target=/home/app/.npmrc,mode=0444 ";
-    image.ignored.emplace_back(".npmrc");
     image.assumptions.emplace_back(
       ".npmrc has a login, so it is a secret of the build, and stays out of "
       "the image.");
-  } else {
+  } else if (has_file(".npmrc")) {
     manifests += " .npmrc";
+    image.ignored.emplace_back("!.npmrc");
   }
   image.install(install_needs_sources(package) ? "" : manifests,
                 mount + installer.command);

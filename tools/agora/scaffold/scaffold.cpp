@@ -122,7 +122,8 @@ std::string dockerfile_text(const recipe& image,
 
 std::string dockerignore_text(const recipe& image) {
   return "# History, secrets and local data stay out of the image.\n"
-         ".git\n**/.env\n**/.env.*\n*.env\n**/*.sqlite3*\n"
+         "**/.git\n**/.env\n**/.env.*\n**/*.env\n**/.envrc\n"
+         "**/.netrc\n**/.npmrc\n**/.pypirc\n**/*.sqlite3*\n"
          "Dockerfile\n.dockerignore\ncompose*.yaml\n"
          + join_words(image.ignored, "\n") + "\n";
 }
