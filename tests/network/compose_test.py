@@ -286,7 +286,8 @@ class ComposeTest(unittest.TestCase):
                    "command": "/busybox sleep 600"}
         self.write({"worker": service, "web": {**service, "build": {
             "args": {"FILE": "text"}, "labels": {"a": "b"}, "dockerfile_inline":
-            "FROM scratch\nARG FILE\nCOPY busybox $$FILE /"}}})
+            "FROM scratch\nARG FILE\n# RUN --mount=target=/in\n"
+            "COPY busybox $$FILE /"}}})
         up = "agora up --wait --registry 127.0.0.1:5000"
         self.assertIn("2 to create", self.type(f"echo one >text; {up}"))
         for flag in ("", "--dry-run"):

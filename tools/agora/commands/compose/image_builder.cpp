@@ -55,16 +55,23 @@ const std::string& secret_id(const json_value& use) {
   return use[use["target"].text().empty() ? "source" : "target"].text();
 }
 
+/// A mount is a bind unless it names another type.
+bool is_bind_mount(const std::string& word) {
+  for (const auto* type :
+       {"type=cache", "type=secret", "type=ssh", "type=tmpfs"})
+    if (word.find(type) != std::string::npos)
+      return false;
+  return word.starts_with("--mount=");
+}
+
 /// buildah 1.28 does not notice that the files of a bind mount have changed.
 bool may_bind_files(const json_value& build) {
   auto text = dockerfile_of(build);
-  return text
-         && std::ranges::any_of(
-           split_words(*text, " \t\n"), [](const auto& word) {
-             return word.starts_with("--mount=")
-                    && word.find("type=cache") == std::string::npos
-                    && word.find("type=secret") == std::string::npos;
-           });
+  for (const auto& line : split_words(text ? *text : "", "\n"))
+    if (!trim_blanks(line).starts_with('#')
+        && std::ranges::any_of(split_words(line, " \t"), is_bind_mount))
+      return true;
+  return false;
 }
 
 /// buildah's command for a service's `build`, without its files and secrets.
