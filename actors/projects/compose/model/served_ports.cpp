@@ -129,8 +129,10 @@ private:
                                 join_words({name, domain}, "="))
                > 0)
         return name;
-      auto exposed = facts_of(name).exposed;
-      lacks_images |= takes_port_of_image(service) && !exposed;
+      const auto facts = facts_of(name);
+      const auto& exposed = facts.exposed;
+      lacks_images
+        |= takes_port_of_image(service) && !exposed && !facts.is_pulled;
       if (!names_port(service)
           && (service["build"].is_null() || (exposed && exposed->empty())))
         continue;
@@ -148,16 +150,23 @@ private:
       return all.size() == 1 ? all[0] : built[0];
     if (lacks_images && wishes_.is_deployed)
       return std::string{};
-    return fail(errc::invalid_config,
-                all.empty()
-                  ? "--domain: no service has a port"
-                  : "--domain: several services have ports; choose one of "
-                      + join_words(all, ", ") + " with --domain SERVICE=NAME");
+    return fail(
+      errc::invalid_config,
+      all.empty()
+        ? "--domain: no service has a port; give --port SERVICE=NUMBER"
+        : "--domain: several services have ports; choose one of "
+            + join_words(all, ", ") + " with --domain SERVICE=NAME");
   }
 
   status add_domain(const std::string& flag) {
     auto equals = flag.find('=');
     auto domain = flag.substr(equals + 1);
+    if (std::ranges::any_of(domain, [](unsigned char byte) {
+          return byte > 0x7f;
+        }))
+      return fail(errc::invalid_config,
+                  "--domain: " + quoted_excerpt(domain)
+                    + " has other letters than ASCII; write its xn-- form");
     if (!is_token(domain, ".-_*", 253))
       return fail(errc::invalid_config, "--domain: " + quoted_excerpt(domain)
                                           + " is no name such as shop.example");
@@ -214,10 +223,13 @@ private:
   }
 
   [[nodiscard]] status lacks_port(const std::string& name) const {
-    return fail(errc::invalid_config,
-                name + " has no port for its domain; give "
-                  + port_flag_for(name)
-                  + ", or add a line such as `EXPOSE 8080` to its Dockerfile");
+    const auto* hint
+      = facts_of(name).is_pulled || services_.at(name)["build"].is_null()
+          ? ", since the ports of a registry's image are not read"
+          : ", or add a line such as `EXPOSE 8080` to its Dockerfile";
+    return fail(errc::invalid_config, name
+                                        + " has no port for its domain; give "
+                                        + port_flag_for(name) + hint);
   }
 
   status add_port_of_image(const std::string& name, json_value& service) {
@@ -230,8 +242,9 @@ private:
     if (facts.deployed == 0U && !has_domain)
       return {};
     if (!facts.exposed) {
-      is_provisional_ = true;
-      port = port == 0 && has_domain ? stand_in_port : port;
+      is_provisional_ |= !facts.is_pulled;
+      if (port == 0 && has_domain && !facts.is_pulled)
+        port = stand_in_port;
     } else if (facts.exposed->empty()) {
       port = has_domain ? port : 0;
     } else if (facts.exposed->size() == 1) {

@@ -22,6 +22,8 @@ struct port_facts {
   bool was_flagged = false;
   /// Its image's TCP ports. Unset until it is built.
   std::optional<std::vector<uint32_t>> exposed = {};
+  /// Whether it runs a registry's image, whose ports stay unknown.
+  bool is_pulled = false;
 };
 
 struct serving_wishes {
@@ -42,7 +44,7 @@ struct serving_wishes {
 
 /// Gives services their domains, and a port to each built one that has a domain
 /// or is the whole project. A running service keeps its port while its image
-/// exposes that; otherwise the image must expose exactly one.
+/// exposes that or is a registry's; otherwise it must expose exactly one.
 /// @returns whether the result is provisional until the images are built;
 ///          errc::invalid_config if a flag must decide.
 result<bool> apply_serving_wishes(model& source, const serving_wishes& wishes);

@@ -75,6 +75,25 @@ TEST(ServedPortTest, ARunningServiceKeepsItsPortWhileItsImageAllowsThat) {
             "null");
 }
 
+TEST(ServedPortTest, ARegistrysImageKeepsItsPortOrNeedsTheFlag) {
+  const port_facts running{.deployed = 8080, .is_pulled = true};
+  EXPECT_EQ(served_port(site_with(running)), "8080");
+  EXPECT_EQ(served_port({{}, {}, {}, {{"web", running}}}), "8080");
+  const port_facts fresh{.is_pulled = true};
+  EXPECT_EQ(served_port({{}, {}, {}, {{"web", fresh}}}), "null");
+  EXPECT_EQ(served_port(site_with(fresh, {"81"})), "81");
+  for (const auto* services :
+       {R"({"web": {"build": {}}})", R"({"web": {"build": {}}, "db": {}})"})
+    EXPECT_THAT(served_port(site_with(fresh), services),
+                testing::ContainsRegex("give --port .*a registry's image"));
+}
+
+TEST(ServedPortTest, ADomainBeyondAsciiNeedsItsEncodedForm) {
+  EXPECT_THAT(served_port({{"bücher.example"}, {}}),
+              testing::HasSubstr("xn-- form"));
+  EXPECT_EQ(served_port({{"xn--bcher-kva.example"}, {"81"}}), "81");
+}
+
 TEST(ServedPortTest, TheFlagHoldsUntilItIsWithdrawn) {
   const port_facts flagged{9000, true, port_list{80}};
   EXPECT_EQ(served_port(site_with(flagged)), "9000");

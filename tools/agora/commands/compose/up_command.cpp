@@ -7,6 +7,7 @@
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/built_images.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "runtime/security/crypto.hpp"
 #include "tools/agora/commands/compose/bind_sender.hpp"
@@ -98,13 +99,16 @@ struct project_files {
       if (project.options.awaits_image_volumes || project.settings.dry_run
           || service["build"].is_null())
         continue;
-      if (!exposed.contains(id) && asked.images().contains(id)) {
+      if (!exposed.contains(id) && asked.images().contains(id)
+          && is_built_image(asked.images().at(id))) {
         auto ports = ports_of_kept_image(project, id, asked.images().at(id));
         if (!ports)
           return ports.error();
         exposed[id] = std::move(*ports);
       }
-      facts.exposed = exposed[id];
+      facts.is_pulled = !exposed.contains(id);
+      if (!facts.is_pulled)
+        facts.exposed = exposed.at(id);
     }
     return wishes;
   }
