@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -116,9 +117,10 @@ func (r baseResolver) ResolveImageConfig(ctx context.Context, ref string, option
 	if err != nil {
 		return "", "", nil, err
 	}
-	key := ref
+	key, platform := ref, platforms.DefaultSpec()
 	if options.ImageOpt != nil && options.ImageOpt.Platform != nil {
-		key += " " + platforms.Format(*options.ImageOpt.Platform)
+		platform = *options.ImageOpt.Platform
+		key += " " + platforms.Format(platform)
 	}
 	chosen, err := r.bases.choose(name, key)
 	if err != nil {
@@ -133,12 +135,30 @@ func (r baseResolver) ResolveImageConfig(ctx context.Context, ref string, option
 	if err != nil && chosen != "" && !r.bases.isPulledByAgent(reference.Domain(name)) {
 		resolved, found, config, err = r.Client.ResolveImageConfig(ctx, ref, options)
 	}
+	if err == nil && r.bases.isPulledByAgent(reference.Domain(name)) {
+		err = checkArchitecture(config, platform)
+	}
 	if err == nil {
 		r.bases.mutex.Lock()
 		defer r.bases.mutex.Unlock()
 		r.bases.pins[key] = found
 	}
 	return resolved, found, config, err
+}
+
+// checkArchitecture refuses a base that the agent has pulled for its own
+// architecture, if the build asks for another. BuildKit would only relabel it.
+func checkArchitecture(config []byte, asked platforms.Platform) error {
+	var pulled platforms.Platform
+	if err := json.Unmarshal(config, &pulled); err != nil || pulled.Architecture == "" {
+		return err
+	}
+	has, needs := platforms.Normalize(pulled).Architecture, platforms.Normalize(asked).Architecture
+	if has == needs {
+		return nil
+	}
+	return fmt.Errorf("the agent has pulled this image for %s, and the build needs %s; "+
+		"build on an agent of that architecture, or name the digest of its image", has, needs)
 }
 
 // hosts tells BuildKit how to reach a registry.

@@ -22,6 +22,7 @@ import (
 	"github.com/moby/buildkit/util/entitlements"
 	"github.com/moby/buildkit/util/progress/progressui"
 	"github.com/tonistiigi/fsutil"
+	"golang.org/x/sync/semaphore"
 )
 
 // The agent serves the masters the blobs in here.
@@ -42,7 +43,12 @@ func (b *build) run(ctx context.Context) (string, error) {
 	if b.bases, err = newBaseImages(b.request); err != nil {
 		return "", err
 	}
-	if b.engine, err = startEngine(context.WithoutCancel(ctx), b.bases.hosts, b.frontend); err != nil {
+	// Steps see each other's processes, and through /proc each other's secrets.
+	var turns *semaphore.Weighted
+	if len(b.request.Secrets) > 0 {
+		turns = semaphore.NewWeighted(1)
+	}
+	if b.engine, err = startEngine(context.WithoutCancel(ctx), b.bases.hosts, b.frontend, turns); err != nil {
 		return "", err
 	}
 	options, err := b.solveOptions()
@@ -97,10 +103,13 @@ func (b *build) solveOptions() (client.SolveOpt, error) {
 		LocalMounts:   map[string]fsutil.FS{},
 		SharedKey:     b.request.Name,
 		Session:       []session.Attachable{b.bases.registries, secretsprovider.FromMap(b.request.Secrets)},
-		// A first build waits for the compression, so it is the fastest.
+		// A first build waits for the compression, so it is the fastest. umoci cannot
+		// flatten zstd, so such layers are converted; those in gzip keep their digests.
 		Exports: []client.ExportEntry{{
 			Type: client.ExporterOCI, OutputStore: linkingStore{b.engine.blobs},
-			Attrs: map[string]string{"tar": "false", "compression-level": "1"},
+			Attrs: map[string]string{
+				"tar": "false", "compression": "gzip", "compression-level": "1", "force-compression": "true",
+			},
 		}},
 		// It keeps no history.
 		Internal: true,

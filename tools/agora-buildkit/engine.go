@@ -30,6 +30,7 @@ import (
 	"github.com/moby/buildkit/worker/base"
 	"github.com/moby/buildkit/worker/runc"
 	bolt "go.etcd.io/bbolt"
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
 )
@@ -47,7 +48,7 @@ type engine struct {
 	blobs content.Store
 }
 
-func newWorker(ctx context.Context, hosts docker.RegistryHosts) (*base.Worker, error) {
+func newWorker(ctx context.Context, hosts docker.RegistryHosts, turns *semaphore.Weighted) (*base.Worker, error) {
 	program, err := os.Executable()
 	if err == nil {
 		err = os.Symlink(program, stepRunner)
@@ -62,7 +63,7 @@ func newWorker(ctx context.Context, hosts docker.RegistryHosts) (*base.Worker, e
 	// BuildKit, the host's network is that of this container.
 	const rootless = true
 	options, err := runc.NewWorkerOpt(engineDir, layers, rootless, oci.NoProcessSandbox, nil, nil,
-		netproviders.Opt{Mode: "host"}, nil, stepRunner, "", false, nil, "", "", nil)
+		netproviders.Opt{Mode: "host"}, nil, stepRunner, "", false, turns, "", "", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -70,8 +71,9 @@ func newWorker(ctx context.Context, hosts docker.RegistryHosts) (*base.Worker, e
 	return base.NewWorker(ctx, options)
 }
 
-func startEngine(ctx context.Context, hosts docker.RegistryHosts, translate gateway.BuildFunc) (*engine, error) {
-	only, err := newWorker(ctx, hosts)
+// startEngine runs as many steps at once as `turns` admits; any number if it is nil.
+func startEngine(ctx context.Context, hosts docker.RegistryHosts, translate gateway.BuildFunc, turns *semaphore.Weighted) (*engine, error) {
+	only, err := newWorker(ctx, hosts, turns)
 	if err != nil {
 		return nil, err
 	}
