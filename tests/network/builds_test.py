@@ -183,6 +183,42 @@ class BuildsTest(unittest.TestCase):
             "1234\n0\n")
         self.type("grep -rqs sesame /srv/data/local/builds", 1)
 
+    def test_steps_take_turns_in_a_build_with_secrets(self):
+        alone = ("RUN --mount=type=cache,target=/c "
+                 "mkdir /c/turn && sleep 1 && rmdir /c/turn && touch")
+        self.enter("turns", {
+            "Dockerfile": f"{BASE} AS a\n{alone} /a\n{BASE}\n{alone} /b\n"
+                          "COPY --from=a /a /",
+            "key": "", "compose.yaml": {
+                "services": {"web": {
+                    "build": {"secrets": ["key"]}, "scale": 0}},
+                "secrets": {"key": {"file": "key"}}}})
+        self.type("agora up; agora down")
+
+    def test_the_agent_pulls_no_base_for_another_architecture(self):
+        self.enter("alien", {
+            "Dockerfile": f"FROM --platform=linux/s390x {REGISTRY}/base",
+            "compose.yaml": {"services": {"web": {
+                "build": {"network": "none"}, "scale": 0}}}})
+        self.assertIn("the build needs s390x", self.type("agora up", 1))
+
+    def test_sources_keep_their_image_when_a_later_one_is_removed(self):
+        self.enter("undo", {"index.html": "old",
+                            "Dockerfile": SERVER + "RUN echo pets | rev"})
+        self.type("agora up --domain undo.example --wait")
+        named = self.kept_images()
+        self.write({"index.html": "unused", "compose.yaml": {"services": {
+            "web": {"build": "."},
+            "worker": {"build": {"dockerfile_inline": "NONSENSE"}}}}})
+        self.type("agora up", 1)
+        unused, = self.kept_images() - named
+        wait("it is removed", lambda: unused not in self.kept_images())
+        said = self.type("rm compose.yaml; printf old >index.html; agora up")
+        self.assertNotIn("sent", said)
+        self.assertIn("nothing to change", said)
+        self.assertNotIn("building", self.type("agora up"))
+        self.type("agora down")
+
     def witnesses(self):
         """On loopback and outside, and a script that visits both as $WHO."""
         near = self.enterContext(Witness("127.0.0.1", self.host))
@@ -323,6 +359,18 @@ class BuildsTest(unittest.TestCase):
         self.assertEqual(release("base"), ["two", "two"])
         self.type("agora down -p both")
 
+    def test_a_registrys_image_needs_its_port_once(self):
+        self.enter("pulled", {"Dockerfile": SERVER, "compose.yaml": {
+            "services": {"web": {
+                "build": ".", "image": f"{REGISTRY}/base", "scale": 0}}}})
+        self.assertRegex(self.type("agora up --domain pulled.example", 2),
+                         "give --port NUMBER, since .* a registry's image")
+        self.type("agora up --domain pulled.example --port 81")
+        self.assertRegex(self.type(
+            "agora up --port none; agora app show /pulled/web -o json"),
+            'containerPort": ?81')
+        self.type("agora down")
+
     def test_a_registry_that_is_down_starts_no_build(self):
         self.enter("outage", {"Dockerfile": BASE, "compose.yaml": {"services": {
             "web": {"build": ".", "image": "localhost:1/web", "scale": 0}}}})
@@ -446,3 +494,24 @@ class BuildsTest(unittest.TestCase):
             self.type("agora up --domain odd.example --wait")
             self.assertEqual(self.page(), page)
         self.type("ls /srv/data/local/agent-*/images/unpacked/*/rootfs/www")
+
+    def test_gzip_layers_keep_their_digests_and_zstd_can_be_flattened(self):
+        internet.publish_image(self.site, "bent", [images.link("way", "etc")],
+                               [images.entry("way/file")])
+        self.enter("zstd", {"index.html": "flat", "Dockerfile": SERVER.replace(
+            "/base", "/zstd")})
+        self.type("skopeo copy --dest-compress-format=zstd "
+                  f"docker://{REGISTRY}/bent oci:../zstd-image; "
+                  "skopeo copy --preserve-digests oci:../zstd-image "
+                  f"docker://{REGISTRY}/zstd")
+        self.assertIn("tar+zstd", self.type(
+            f"skopeo inspect --raw docker://{REGISTRY}/zstd"))
+        self.type("agora up --domain zstd.example --wait")
+        self.assertEqual(self.page(), "flat")
+        self.write({"Dockerfile": SERVER})
+        self.type("agora up --wait")
+        for layer in json.loads(self.type(
+                f"skopeo inspect --raw docker://{REGISTRY}/base"))["layers"]:
+            self.type("ls /srv/data/local/master/images/*/blobs/"
+                      + layer["digest"].removeprefix("sha256:"))
+        self.type("agora down")

@@ -15,6 +15,8 @@
 #include "tools/agora/client/task_lookup.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <thread>
 
@@ -82,6 +84,11 @@ std::vector<uint32_t> ports_in(const json_value& answer) {
   for (const auto& port : answer["ports"].items())
     ports.push_back(static_cast<uint32_t>(port.number()));
   return ports;
+}
+
+/// Whether an image of the same sources will do in place of a build.
+bool is_repeatable(const build_context& context, const json_value& inputs) {
+  return !context.is_volatile && !inputs["downloads"].is_true();
 }
 
 files::failure send_sources(int stream, const build_context& context,
@@ -167,8 +174,6 @@ std::set<std::string> suitable_builders(const session::AgentList& agents,
 result<std::vector<uint32_t>>
 ports_of_kept_image(project_sender& project, const std::string& id,
                     const std::string& reference) {
-  if (!is_built_image(reference))
-    return std::vector<uint32_t>{};
   auto answer = publish_image(
     project.cluster, json_object{{"role", project.role()},
                                  {"name", id.substr(1)},
@@ -308,7 +313,7 @@ cluster_builder::find_image(const build_context& context) {
   if (!last)
     return last.error();
   auto inputs = parse_json((*last)["inputs"].text());
-  if (!inputs || (*inputs)["downloads"].is_true() || context.is_volatile)
+  if (!inputs || !is_repeatable(context, *inputs))
     return image_note{};
   auto sources = context.read_sources(*inputs);
   if (!sources)
@@ -333,6 +338,20 @@ cluster_builder::build(int stream, const build_context& context) {
   auto sources = context.read_sources(*inputs);
   if (!sources)
     return sources.error();
+  // The last image of the recipe may be gone while that of these sources runs.
+  // Another build of them could differ, and would restart the service.
+  if (is_repeatable(context, *inputs)) {
+    auto request = lookup_of(context, sources->fingerprint);
+    auto kept = publish_image(project_.cluster, request);
+    if (!kept)
+      return kept.error();
+    if (!(*kept)["image"].is_null()) {
+      // The builder says that it is cancelled, and only then ends.
+      ::shutdown(stream, SHUT_WR);
+      static_cast<void>(images::read_message(stream));
+      return share_image({std::move(request), std::move(*kept)}, context);
+    }
+  }
   if (auto failed = send_sources(stream, context, sources->entries);
       !failed.empty())
     return fail(errc::io_failed, failed);
@@ -381,9 +400,12 @@ cluster_builder::make_image(const build_context& context) {
       made = build(stream, context);
       return made ? files::failure{} : text_of(made.error());
     });
-    if (!made || made->answer["needs"].is_null())
-      // What the builder has said explains more than its exit code.
-      return failed && made ? failed : made;
+    // What the builder has said explains more than its exit code, which is also
+    // that of a failure if the masters had the image.
+    if (!made || !made->answer["image"].is_null())
+      return made;
+    if (made->answer["needs"].is_null())
+      return failed ? failed : made;
     for (const auto& image : made->answer["needs"].items())
       if (pulled_images_.insert(image.text()).second)
         print_site_messages("pulling ", {image.text()});
@@ -408,7 +430,7 @@ result<built_image> cluster_builder::image_for(const build_context& context) {
   return built_image{note->answer["image"].text(), ports_in(note->answer)};
 }
 
-/// Notes the image of one service for another, which is built the same way.
+/// Notes a stored image for a service that is built the same way.
 result<cluster_builder::image_note>
 cluster_builder::share_image(const image_note& twin,
                              const build_context& context) {

@@ -17,7 +17,7 @@ namespace agora::compose {
 std::set<std::string> suitable_builders(const session::AgentList& agents,
                                         const json_value& constraints);
 
-/// The TCP ports of an image that the servers keep; none for a registry's.
+/// The TCP ports of an image that the servers keep.
 /// @param id Of a service of the project.
 result<std::vector<uint32_t>> ports_of_kept_image(project_sender& project,
                                                   const std::string& id,
