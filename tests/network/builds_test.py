@@ -48,7 +48,7 @@ def publish_base(site):
     internet.publish_image(site, "base")
 
 
-class BuildsTest(unittest.TestCase):
+class BuildingCluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.site = site = Site()
@@ -96,6 +96,8 @@ class BuildsTest(unittest.TestCase):
         return set(self.host.shell(
             "ls /srv/data/local/master/images/*/images").split())
 
+
+class BuildsTest(BuildingCluster):
     def test_production_runs_the_very_image_that_staging_has_run(self):
         self.enter("prod", {"Dockerfile": SERVER, "index.html": "tested"})
         self.assertIn("no successful release", self.type(
@@ -194,13 +196,6 @@ class BuildsTest(unittest.TestCase):
                     "build": {"secrets": ["key"]}, "scale": 0}},
                 "secrets": {"key": {"file": "key"}}}})
         self.type("agora up; agora down")
-
-    def test_the_agent_pulls_no_base_for_another_architecture(self):
-        self.enter("alien", {
-            "Dockerfile": f"FROM --platform=linux/s390x {REGISTRY}/base",
-            "compose.yaml": {"services": {"web": {
-                "build": {"network": "none"}, "scale": 0}}}})
-        self.assertIn("the build needs s390x", self.type("agora up", 1))
 
     def test_sources_keep_their_image_when_a_later_one_is_removed(self):
         self.enter("undo", {"index.html": "old",
@@ -481,37 +476,3 @@ class BuildsTest(unittest.TestCase):
         wait("the rest has returned", lambda: not self.type(
             "find /srv/data/local -name build-cache 2>/dev/null || :"))
         self.assertIn("sent 1 file,", self.type("agora up"))
-
-    def test_an_app_with_a_volume_gets_an_image_that_must_be_flattened(self):
-        internet.publish_image(self.site, "odd", [images.link("lnk", "tmp")],
-                               [images.entry("lnk/file")])
-        self.enter("odd", {
-            "Dockerfile": SERVER.replace("/base", "/odd"), "compose.yaml": {
-                "services": {"web": {"build": ".", "volumes": ["d:/data"]}},
-                "volumes": {"d": {"x-agora": {"size": "10MiB"}}}}})
-        for page in "one", "two":
-            self.write({"index.html": page})
-            self.type("agora up --domain odd.example --wait")
-            self.assertEqual(self.page(), page)
-        self.type("ls /srv/data/local/agent-*/images/unpacked/*/rootfs/www")
-
-    def test_gzip_layers_keep_their_digests_and_zstd_can_be_flattened(self):
-        internet.publish_image(self.site, "bent", [images.link("way", "etc")],
-                               [images.entry("way/file")])
-        self.enter("zstd", {"index.html": "flat", "Dockerfile": SERVER.replace(
-            "/base", "/zstd")})
-        self.type("skopeo copy --dest-compress-format=zstd "
-                  f"docker://{REGISTRY}/bent oci:../zstd-image; "
-                  "skopeo copy --preserve-digests oci:../zstd-image "
-                  f"docker://{REGISTRY}/zstd")
-        self.assertIn("tar+zstd", self.type(
-            f"skopeo inspect --raw docker://{REGISTRY}/zstd"))
-        self.type("agora up --domain zstd.example --wait")
-        self.assertEqual(self.page(), "flat")
-        self.write({"Dockerfile": SERVER})
-        self.type("agora up --wait")
-        for layer in json.loads(self.type(
-                f"skopeo inspect --raw docker://{REGISTRY}/base"))["layers"]:
-            self.type("ls /srv/data/local/master/images/*/blobs/"
-                      + layer["digest"].removeprefix("sha256:"))
-        self.type("agora down")

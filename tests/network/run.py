@@ -22,7 +22,7 @@ import play  # noqa: E402
 
 SUITES = ("local", "traffic", "faults", "encryption", "problems", "traps",
           "compose", "rules", "balancer", "lost_binds", "releases",
-          "builds", "kept_images", "primary",
+          "builds", "bases", "kept_images", "primary",
           "firewall", "exposure", "goals", "bind_goals", "address",
           "balancer_goals", "cost_goals", "encryption_goals", "waits")
 
