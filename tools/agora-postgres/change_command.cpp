@@ -88,13 +88,15 @@ result<json_array> installed_extensions(const admin_tool& agora,
       PGDATABASE=$name "$0" -XAtc 'select extname from pg_extension' || exit
     done)";
   auto task = primary_task(db);
-  auto listed = task ? agora.run({"exec", *task, "--", "sh", "-c", script,
-                                  programs_of(db) + "psql"})
-                     : task;
+  // A new image may be just what a database without a primary needs.
+  if (!task)
+    return json_array{};
+  auto listed = agora.run(
+    {"exec", *task, "--", "sh", "-c", script, programs_of(db) + "psql"});
   if (!listed)
     return fail(errc::conflict,
-                "only a primary can say which extensions a new image needs, "
-                "and none answers; nothing was changed");
+                "the primary does not say which extensions a new image needs; "
+                "nothing was changed");
   std::set<std::string> names;
   for (const auto& word : words_of(*listed))
     names.insert(word.text());
@@ -125,8 +127,8 @@ result<json_value> check_in_container(const admin_tool& agora,
   auto output = agora.run(std::move(words));
   auto facts = output ? parse_json(*output) : output.error();
   return facts ? facts
-               : fail(errc::conflict, "a setting, an extension or the "
-                                      "repository is refused; nothing was "
+               : fail(errc::conflict, "the image, a setting, an extension or "
+                                      "the repository is refused; nothing was "
                                       "changed");
 }
 
@@ -140,6 +142,7 @@ result<json_value> checked_body(const admin_tool& agora, const arguments& given,
                 || wanted["extensions"].text() != before["extensions"].text();
   json_value questions
     = json_object{{"isNew", db.is_null()},
+                  {"locale", before["locale"]},
                   // An outage of the repository must not hold up other changes.
                   {"triesRepository", builds || !body["backup"].is_null()}};
   // A lost source cannot be asked, and a restore leaves its source alone.

@@ -34,6 +34,7 @@ status check_setting(const std::string& name, const json_value& value) {
                      "(recovery|primary|synchronous|unix_socket|include).*|"
                      "wal_(level|log_hints|keep_size)|max_wal_senders|"
                      "max_replication_slots|track_commit_timestamp|"
+                     "ssl(_cert_file|_key_file|_max_protocol_version)?|"
                      "cluster_name|data_directory|(config|hba|ident)_file"))
     return bad_request("replication and backups depend on the setting " + name);
   // Patroni would ignore it, or use it at the primary's next start.
@@ -62,6 +63,7 @@ status check_key(const std::string& key, const json_value& value) {
     {"image", "[!-~]+"},
     {"base", "[!-#%-~]+"},
     {"extensions", "([a-z][a-z0-9_-]*( [a-z][a-z0-9_-]*)*)?"},
+    {"locale", "en_US[.]utf8"},
     {"region", "[A-Za-z0-9_-]+"},
     {"backup", "[A-Za-z0-9_.-]*"},
     {"directory", "(/[ -~]+)?"},
@@ -327,7 +329,7 @@ json_value database::trial_job() const {
     .set("disk", wanted["size"]);
 }
 
-json_value database::patroni_config() const {
+json_value database::patroni_config(bool limits_candidates) const {
   // WAL must not fill the volume. Patroni drops an absent member's slot, so a
   // reboot needs some that is kept without one. These change without a restart.
   auto eighth = wanted["size"].number() / 8;
@@ -350,8 +352,10 @@ json_value database::patroni_config() const {
     {"synchronous_mode", is_synchronous()},
     {"synchronous_mode_strict", is_strict},
     // Patroni counts WAL that nobody has committed, so in a bulk load every
-    // replica would lag too much. See database_handler::may_take_lock().
-    {"maximum_lag_on_failover", 1e15},
+    // replica would lag too much. But where any member may take over, only this
+    // keeps one that is far behind from doing so.
+    {"maximum_lag_on_failover",
+     is_synchronous() && limits_candidates ? 1e15 : 1024.0 * 1024},
     {"primary_start_timeout", 30},
     {"max_timelines_history", 20},
     {"postgresql",

@@ -88,7 +88,8 @@ struct database {
   [[nodiscard]] json_value app() const;
   [[nodiscard]] json_value trial_job() const;
   /// Patroni's dynamic configuration.
-  [[nodiscard]] json_value patroni_config() const;
+  /// @param limits_candidates The key `sync` names who may take over.
+  [[nodiscard]] json_value patroni_config(bool limits_candidates) const;
 };
 
 /// How long a primary's lock lasts after each renewal.

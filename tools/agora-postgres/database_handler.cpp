@@ -116,7 +116,9 @@ void database_handler::review() {
     store.cancel_initialization();
   review_count();
   review_trial();
-  if (auto config = to_json(db.patroni_config());
+  // Patroni 3 leaves this key empty until a replica has caught up.
+  auto limits_candidates = !store.json_of("sync")["leader"].text().empty();
+  if (auto config = to_json(db.patroni_config(limits_candidates));
       config != to_json(store.json_of("config")))
     store.set("config", config);
   for (const auto* kind : {"password", "superuser", "replication", "store"})

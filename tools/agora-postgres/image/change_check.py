@@ -4,15 +4,18 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
 
-from local_server import BIN, LOCALE, VERSION
+from local_server import BIN, LOCALE, VERSION, tls_settings
 from repository import check_bucket, read_repository
 
 # Tells the operator what this image can do; see database.hpp.
 EDITION = 2
+# That of a database of release 0.24, which has stored none.
+OLD_LOCALE = "C.UTF-8"
 
 
 def check_settings(settings: dict[str, str]) -> None:
@@ -32,7 +35,13 @@ def check_installed(names: list[str]) -> None:
                  "database uses; give --extensions or --base-image")
 
 
-def try_database(is_new: bool, extensions: list[str],
+def try_tls() -> None:
+    if not shutil.which("openssl"):
+        sys.exit("the new image lacks openssl; give another --base-image")
+    check_settings(tls_settings("localhost"))
+
+
+def try_database(locale: str, extensions: list[str],
                  settings: dict[str, str]) -> None:
     """An extension may need a setting, and a base image may lack the locale."""
     options = [f"--{name}={value}" for name, value in settings.items()
@@ -40,11 +49,13 @@ def try_database(is_new: bool, extensions: list[str],
     with tempfile.TemporaryDirectory() as data:
         subprocess.run(
             [f"{BIN}/initdb", "--no-sync", "--auth=trust", "--encoding=UTF8",
-             f"--locale={LOCALE if is_new else 'C'}", data],
+             f"--locale={locale}", data],
             stdout=subprocess.DEVNULL, check=True)
-        for database, statements in (("postgres", ["create database app"]), (
-                "app", [f'create extension if not exists "{name}" cascade'
-                        for name in extensions])):
+        for database, statements in (
+                ("postgres", ["create database app",
+                              "create extension pg_stat_statements"]),
+                ("app", [f'create extension if not exists "{name}" cascade'
+                         for name in extensions])):
             subprocess.run(
                 [f"{BIN}/postgres", "--single", "-D", data, "--fsync=off",
                  "--exit_on_error=on", "--log_checkpoints=off", *options,
@@ -58,11 +69,16 @@ def check(settings_text: str) -> None:
     change = json.loads(os.environ.get("CHANGE", "{}"))
     check_settings(settings)
     check_installed(change.get("installed", []))
-    if change.get("isNew") or change.get("extensions"):
-        try_database(change["isNew"], change["extensions"], settings)
+    locale = LOCALE if change.get("isNew") else change.get("locale")
+    # Only a build names them.
+    if "extensions" in change:
+        try_tls()
+        try_database(locale or OLD_LOCALE, change["extensions"], settings)
     url = read_repository().get("url", "")
     facts = {"version": int(VERSION), "edition": EDITION,
              "directory": url if url.startswith("/") else ""}
+    if locale:
+        facts["locale"] = locale
     if url.startswith("s3:") and change.get("triesRepository"):
         facts["region"] = check_bucket()
     print(json.dumps(facts))

@@ -5,6 +5,7 @@ import contextlib
 import glob
 import os
 import pathlib
+import subprocess
 import tempfile
 from typing import Any
 
@@ -36,6 +37,17 @@ def write_durably(path: pathlib.Path, text: str) -> None:
             os.close(descriptor)
 
 
+def tls_settings(host: str) -> dict[str, str]:
+    """No CA signs it. SCRAM's channel binding can authenticate the server."""
+    key, certificate = private_file("server.key", ""), "/tmp/server.crt"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+         "ec_paramgen_curve:P-256", "-nodes", "-days", "36500", "-subj",
+         "/CN=agora-postgres", "-addext", f"subjectAltName=DNS:{host}",
+         "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    return {"ssl": "on", "ssl_cert_file": certificate, "ssl_key_file": key}
+
+
 class Session:
     """A superuser's connection, whose commits wait for no replica."""
 
@@ -47,7 +59,9 @@ class Session:
                 "-c synchronous_commit=local -c statement_timeout=0"
                 " -c default_transaction_read_only=off -c log_statement=none"
                 " -c log_min_duration_statement=-1"
-                " -c log_min_error_statement=panic"))
+                " -c log_min_error_statement=panic"
+                # pg_hba.conf admits no role whose password has another form.
+                " -c password_encryption=scram-sha-256"))
         self._link.autocommit = True
 
     def close(self) -> None:

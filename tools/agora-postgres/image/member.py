@@ -19,7 +19,7 @@ import change_check
 import member_watcher
 import wal_archive
 from local_server import (BIN, DATA, LOCALE, VERSION, VOLUME, connected, env,
-                          private_file, write_durably)
+                          private_file, tls_settings, write_durably)
 from repository import configure_pgbackrest
 
 # Replicas get this file with their clone. A restore has its source's.
@@ -65,17 +65,6 @@ def limited_programs() -> str:
     return str(folder)
 
 
-def tls_settings(host: str) -> dict[str, str]:
-    """No CA signs it. SCRAM's channel binding can authenticate the server."""
-    key, certificate = private_file("server.key", ""), "/tmp/server.crt"
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-         "ec_paramgen_curve:P-256", "-nodes", "-days", "36500", "-subj",
-         "/CN=agora-postgres", "-addext", f"subjectAltName=DNS:{host}",
-         "-keyout", key, "-out", certificate], check=True, capture_output=True)
-    return {"ssl": "on", "ssl_cert_file": certificate, "ssl_key_file": key}
-
-
 def server_settings(host: str) -> dict[str, str]:
     settings = {
         **tls_settings(host),
@@ -84,7 +73,9 @@ def server_settings(host: str) -> dict[str, str]:
         "maintenance_work_mem": f"{min(MEMORY_MIB // 8, 64)}MB",
         # Their texts can have passwords.
         "pg_stat_statements.track_utility": "off",
-        **json.loads(env["SETTINGS"]), "unix_socket_directories": "/tmp"}
+        **json.loads(env["SETTINGS"]), "unix_socket_directories": "/tmp",
+        # Replicas need it, and release 0.24 may have stored "off".
+        "ssl": "on"}
     libraries = settings.get("shared_preload_libraries", "").split(",")
     settings["shared_preload_libraries"] = ",".join(dict.fromkeys(filter(
         None, [*map(str.strip, libraries), "pg_stat_statements"])))
