@@ -205,7 +205,7 @@ routes:
 
   projects:
     GET /agora/projects: {name: listProjects, does: Lists each project's latest release, 200: {keys: {projects: [Release]}}}
-    GET /agora/projects/{project}/releases: {name: listReleases, does: "Lists a project's releases, newest first", 200: {keys: {releases: [Release], secrets: [text], latestAgeMs: number}}}
+    GET /agora/projects/{project}/releases: {name: listReleases, does: "Lists a project's releases, newest first", 200: {keys: {releases: [Release], secrets: [text], latestAgeMs: total}}}
     DELETE /agora/projects/{project}/releases: {name: forgetReleases, does: Forgets a project's releases, takes: [dryRun], 200: object}
     GET /agora/projects/{project}/releases/{release}: {name: getRelease, does: "Shows a release, and what runs now", 200: Release}
     POST /agora/projects/{project}/rollback: {name: rollBackProject, does: Returns all apps and jobs to an earlier release, takes: [releaseTo, dryRun], 200: Release}

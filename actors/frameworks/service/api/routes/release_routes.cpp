@@ -242,8 +242,8 @@ http_response list_releases(api_call& call) {
   for (auto at = list.rbegin(); at != list.rend(); ++at)
     out.add(release_summary(call.view, at->second));
   auto age = list.empty() ? 0 : call.now() - latest_release(list)->asked_at();
-  return out.finish(
-    {{"secrets", secrets_of_releases(list)}, {"latestAgeMs", age}});
+  return out.finish({{"secrets", secrets_of_releases(list)},
+                     {"latestAgeMs", std::max<timestamp>(age, 0)}});
 }
 
 http_response get_release(api_call& call) {
