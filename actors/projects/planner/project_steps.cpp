@@ -116,7 +116,7 @@ project_steps::look_at_deployment(const std::string& id, instant began,
   constexpr auto balancers_timeout = 5s;
   auto seen = project.scheduler.get("/agora/deployments/" + id);
   auto is_late = project.now >= deadline;
-  const next_step again = pause_after(project.now - began);
+  next_step again = pause_after(project.now - began);
   if (!seen)
     return code_of(seen.error()) == errc::unreachable && !is_late
              ? step_result{again}

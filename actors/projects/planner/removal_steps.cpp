@@ -97,10 +97,11 @@ private:
   step_result await_deployments() {
     if (plan_.deployments.empty())
       return remove_leftovers();
-    auto next = plan_.deployments.extract(plan_.deployments.begin());
+    auto id = plan_.deployments.begin()->second;
+    plan_.deployments.erase(plan_.deployments.begin());
+    // NOLINTNEXTLINE(*.NewDeleteLeaks): it misreads a moved std::function.
     return await_deployment(
-      next.value().second, deadline_,
-      std::bind_front(&removal_steps::await_deployments, this));
+      id, deadline_, std::bind_front(&removal_steps::await_deployments, this));
   }
 
   step_result remove_leftovers() {
