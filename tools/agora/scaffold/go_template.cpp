@@ -63,8 +63,8 @@ status add_go(recipe& image) {
   if (!base)
     return base.error();
   image.steps = {"FROM " + *base + " AS build", "WORKDIR /app", "COPY . .",
-                 "RUN --mount=type=cache,target=/go/pkg/mod "
-                 "--mount=type=cache,target=/root/.cache \\",
+                 ("RUN --mount=type=cache,target=/go/pkg/mod "
+                  "--mount=type=cache,target=/root/.cache \\"),
                  "    GOBIN=/app/bin go install ./..."};
   image.begin_final_stage("debian:stable-slim");
   image.steps.emplace_back(

@@ -265,6 +265,7 @@ TEST_F(ProjectReleaseTest, ASchedulerWithLittleMemoryNamesItsLowerLimit) {
   machine->commits().budget().set_memory(size_t{96} << 20);
   auto release_of = [&](int count) {
     std::vector<std::string> apps;
+    apps.reserve(count);
     for (int i = 0; i < count; ++i)
       apps.push_back(app("a" + std::to_string(i), std::string(50'000, 'x')));
     return try_release(apps);
