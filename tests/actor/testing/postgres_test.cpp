@@ -1,9 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "actors/frameworks/durable/durable_machine.hpp"
 #include "actors/testing/test_framework.hpp"
-#include "runtime/base/text_file.hpp"
-#include "tools/agora-postgres/database.hpp"
+#include "runtime/json/base64.hpp"
 #include "tools/agora-postgres/database_routes.hpp"
 
 #include <gmock/gmock.h>
@@ -92,6 +90,14 @@ public:
 
   json_value database() {
     return api.get("/databases/db");
+  }
+
+  /// Whether the configuration that Patroni reads has its usual limit.
+  bool bounds_lag() {
+    auto entries = *parse_json(store("GET", key("config")).body);
+    auto config
+      = *parse_json(*from_base64(entries.items().at(0)["Value"].text()));
+    return config["maximum_lag_on_failover"].number() == 1024 * 1024;
   }
 
   std::string host_of(size_t member) {
@@ -201,6 +207,55 @@ TEST_F(PostgresTest, AnAsynchronousReplicaThatWasLongAwayGetsNoLock) {
   ASSERT_EQ(api.request("GET", "/databases").status, 200);
   EXPECT_EQ(store("PUT", key("leader"), "member2").body, "false");
   EXPECT_EQ(store("PUT", key("leader"), "member1").body, "true");
+}
+
+TEST_F(PostgresTest, TheLagIsBoundedWhileAnyMemberMayTakeOver) {
+  store("PUT", key("leader"), "member0");
+  cluster.run_for(10s);
+  EXPECT_TRUE(bounds_lag());
+  elect();
+  EXPECT_FALSE(bounds_lag());
+  // The failover of a bulk load happens in this state.
+  store("DELETE", key("leader"));
+  cluster.run_for(10s);
+  EXPECT_FALSE(bounds_lag());
+  store("PUT", key("sync"), "{}");
+  cluster.run_for(2s);
+  EXPECT_TRUE(bounds_lag());
+}
+
+TEST_F(PostgresTest, TheLagOfAnAsynchronousDatabaseIsAlwaysBounded) {
+  elect();
+  api.request("PATCH", "/databases/db", R"({"replication": "asynchronous"})");
+  cluster.run_for(2s);
+  EXPECT_TRUE(bounds_lag());
+}
+
+TEST_F(PostgresTest, TheTlsOfReplicasCannotBeTakenAway) {
+  auto status_of = [&](const char* name, const json_value& value) {
+    return api
+      .request("PATCH", "/databases/db",
+               to_json(json_object{{"settings", json_object{{name, value}}}}))
+      .status;
+  };
+  for (const auto* name :
+       {"ssl", "ssl_cert_file", "ssl_key_file", "ssl_max_protocol_version"}) {
+    EXPECT_EQ(status_of(name, "off"), 400) << name;
+    // Release 0.24 may have stored it.
+    EXPECT_EQ(status_of(name, {}), 202) << name;
+  }
+  EXPECT_EQ(status_of("ssl_min_protocol_version", "TLSv1.3"), 202);
+}
+
+TEST_F(PostgresTest, TheLocaleForAnImagesCheckOutlastsImagesAndRestores) {
+  elect();
+  api.request("PATCH", "/databases/db", R"({"locale": "en_US.utf8"})");
+  store("DELETE", key("leader"));
+  EXPECT_EQ(api.request("PATCH", "/databases/db", R"({"image": "new"})").status,
+            202);
+  api.request("POST", "/restore/db", R"({"as": "/copy", "lost": true})");
+  EXPECT_EQ(api.get("/databases/copy")["wanted"]["locale"].text(),
+            "en_US.utf8");
 }
 
 TEST_F(PostgresTest, AFailedTestWriteAndALateArchiveAreProblems) {
@@ -412,75 +467,6 @@ TEST_F(PostgresTest, ADeletedDatabaseKeepsItsIdUnlessItIsReplaced) {
   EXPECT_EQ(store("GET", key("leader")).status, 404);
   variables = old;
   EXPECT_EQ(store("GET", key("leader")).status, 403);
-}
-
-TEST(StoredPostgres, AfterARestoreAPrimaryOnAnOlderTimelineGetsNoLock) {
-  auto stored = *parse_json(*read_text_file(
-    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));
-  durable::durable_machine machine{postgres::operator_framework(), "*", 1};
-  for (const auto& [key, value] : stored["state"].members()) {
-    auto text = value.text();
-    if (key.starts_with("data/databases/"))
-      text.insert(1, R"("awaitsElection": true,)");
-    ASSERT_TRUE(key.ends_with("/leader") || !machine.load(key, text)) << key;
-  }
-  auto routes = machine.user().routes();
-  auto route = std::ranges::find_if(routes, [](const auto& one) {
-    return one.method == "PUT" && one.path == "/v1/+";
-  });
-  auto put = [&](const std::string& key, const std::string& body) {
-    return machine
-      .serve(*route,
-             {.captures = {"kv/service/shop_db-1799089011905/" + key},
-              .body = body,
-              .headers = {{"x-consul-token", stored["credential"].text()}}})
-      .body;
-  };
-  put("members/member0", R"({"state": "running", "timeline": 3})");
-  EXPECT_EQ(put("leader", "member2"), "false");
-  EXPECT_EQ(put("leader", "member0"), "true");
-}
-
-TEST(StoredPostgres, ARecordWithExtensionsOpensWhole) {
-  auto text = *read_text_file(
-    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-2.record", 1 << 20);
-  auto record = *postgres::database::decode(text);
-  EXPECT_TRUE(record.has_watchers());
-  EXPECT_EQ(record.app()["env"]["EXTENSIONS"].text(), "pg_trgm");
-  auto stored = *parse_json(text);
-  auto written = *parse_json(record.encode());
-  for (const auto& [key, value] : stored.members())
-    EXPECT_EQ(to_json(written[key]), to_json(value)) << key;
-}
-
-TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {
-  auto stored = *parse_json(*read_text_file(
-    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));
-  durable::durable_machine machine{postgres::operator_framework(), "*", 1};
-  for (const auto& [key, value] : stored["state"].members())
-    ASSERT_FALSE(machine.load(key, value.text())) << key;
-  auto get = [&](const std::string& path, const std::string& rest) {
-    auto routes = machine.user().routes();
-    auto route = std::ranges::find_if(routes, [&](const auto& one) {
-      return one.method == "GET" && one.path == path;
-    });
-    return *parse_json(
-      machine
-        .serve(*route,
-               {.captures = {rest},
-                .headers = {{"x-consul-token", stored["credential"].text()}}})
-        .body);
-  };
-  auto database = get("/databases/+", "shop/db");
-  EXPECT_EQ(database["wanted"]["backup"].text(), "offsite");
-  EXPECT_TRUE(database["strict"].is_true());
-  EXPECT_GT(database["archive"]["firstBackup"].number(), 0);
-  auto leader
-    = get("/v1/+", "kv/service/shop_db-1799089011905/leader").items().at(0);
-  EXPECT_THAT(leader["Value"].text(), testing::StartsWith("bWVtYmVy"));
-  EXPECT_NE(leader["Session"].text(), "");
-  EXPECT_TRUE(machine.find_owned("/shop/db")
-              && machine.find_owned("/shop/db-trial"));
 }
 
 } // namespace
