@@ -226,7 +226,7 @@ class CostsTest(unittest.TestCase):
         project = json.loads(runners.project("small", "${RELEASE:-0}"))
         project["services"]["web0"]["command"] = [
             *runners.SERVER[:2],
-            f"echo $$RELEASE >/etc/version; {runners.SERVER[2]}"]
+            f"printf $$RELEASE >/etc/version; {runners.SERVER[2]}"]
         for engine in self.agora, self.docker:
             self.write_project(engine, "tuned", json.dumps(project))
             self.cost(engine, "release", "tuned")

@@ -112,6 +112,7 @@ result<std::string> services_client::choose_url() {
 bool services_client::is_replaced() const {
   auto other = *this;
   other.settings_.timeout = locate_timeout;
+  other.session_ = nullptr;
   auto located = other.locate();
   return located && *located != url_;
 }
@@ -119,7 +120,10 @@ bool services_client::is_replaced() const {
 result<std::string> services_client::locate() {
   if (is_http_url(which_.substr(0, which_.find(','))))
     return choose_url();
-  cluster_client cluster{settings_.masters, settings_.timeout};
+  std::optional<cluster_client> own;
+  auto& cluster = session_ != nullptr
+                    ? *session_
+                    : own.emplace(settings_.masters, settings_.timeout);
   if (framework_)
     return url_of(cluster, *framework_);
   auto listed = living_frameworks(cluster);

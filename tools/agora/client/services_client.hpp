@@ -49,6 +49,12 @@ public:
   result<http_response> exchange(const http_request& request,
                                  http_client_options options = {});
 
+  /// Finds its scheduler through this session, which saves a TLS handshake. The
+  /// session must outlive this client and its copies.
+  void share_session(cluster_client& masters) {
+    session_ = &masters;
+  }
+
   /// From now on, a change whose answer is lost is sent again. That is for
   /// changes that are idempotent.
   void repeat_changes() {
@@ -89,6 +95,7 @@ private:
 
   tool_settings settings_;
   std::string which_;
+  cluster_client* session_ = nullptr;
   std::optional<session::FrameworkSummary> framework_;
   std::string framework_id_;
   std::string url_;

@@ -40,6 +40,7 @@ site_cluster::client_of(const std::string& tenant) const {
          std::make_shared<services_client>(std::move(settings), app.services),
          now + std::chrono::seconds{1}};
     last_used_.client->repeat_changes();
+    last_used_.client->share_session(masters);
   }
   return last_used_.client;
 }

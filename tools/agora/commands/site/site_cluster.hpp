@@ -23,7 +23,7 @@ public:
 
   tool_settings tool;
   const app_settings& app;
-  cluster_client masters{tool.masters, tool.timeout};
+  mutable cluster_client masters{tool.masters, tool.timeout};
 
 private:
   std::shared_ptr<services_client> client_of(const std::string& tenant) const;
@@ -31,8 +31,8 @@ private:
   /// Sleeps briefly; false once the pauses add up to --timeout.
   bool await_agents();
 
-  /// Finding a scheduler takes a new session with the masters, which costs more
-  /// than most requests. So those that follow each other share a client.
+  /// Finding a scheduler takes two requests to the masters. So requests that
+  /// follow each other share a client.
   struct located_scheduler {
     std::string tenant;
     std::shared_ptr<services_client> client;
