@@ -65,7 +65,7 @@ temporary_job::temporary_job(scheduler_api api, const JobScope& scope,
 
 std::optional<result<json_value>>
 temporary_job::look(bool until_end, std::chrono::nanoseconds waited,
-                    job_patience patience) {
+                    job_timeouts timeouts) {
   auto run = started_ ? api_.get("/agora/runs/" + started_->body["id"].text())
                       : started_.error();
   if (!run || (*run)["state"].text() == "SUCCEEDED")
@@ -81,7 +81,7 @@ temporary_job::look(bool until_end, std::chrono::nanoseconds waited,
     return fail(state == "TASK_ERROR" ? errc::permission_denied
                                       : errc::launch_failed,
                 why);
-  if (waited > (is_placed() ? patience.start : patience.placement))
+  if (waited > (is_placed() ? timeouts.start : timeouts.placement))
     return fail(errc::timeout, "no agent has started a task for that in time"
                                  + (why.empty() ? "" : ": " + why));
   return std::nullopt;

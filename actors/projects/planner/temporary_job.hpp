@@ -17,7 +17,7 @@ namespace agora::compose {
 inline constexpr const char* temporary_job_infix = "/up.";
 
 /// How long the task of a temporary job may take.
-struct job_patience {
+struct job_timeouts {
   /// Until an agent has it.
   std::chrono::milliseconds placement;
   /// In all, with the pull of its image.
@@ -40,7 +40,7 @@ public:
   /// @returns its run, or nothing while it is on its way;
   ///          errc::permission_denied if the masters refuse its task.
   std::optional<result<json_value>>
-  look(bool until_end, std::chrono::nanoseconds waited, job_patience patience);
+  look(bool until_end, std::chrono::nanoseconds waited, job_timeouts timeouts);
 
   /// Whether the last look() has found its task on an agent.
   [[nodiscard]] bool is_placed() const {

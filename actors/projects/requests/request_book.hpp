@@ -9,7 +9,7 @@
 
 namespace agora::compose {
 
-/// How long a call waits for news. Below a standby's patience with the leader.
+/// How long a call waits for news. Below a standby's timeout for the leader.
 inline constexpr std::chrono::seconds longest_call{5};
 
 /// Tenants may have projects of one name.
@@ -55,7 +55,7 @@ struct list_call {
   project_key project;
   /// Empty for all.
   std::string id;
-  /// The name of whoever cancels; unset to list.
+  /// The name of the caller who cancels; unset to list.
   std::optional<std::string> canceller;
   std::function<void(result<RequestList>)> reply;
 };

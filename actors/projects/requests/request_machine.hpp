@@ -19,8 +19,8 @@ inline constexpr std::chrono::seconds sender_lease{30};
 ///                +------> asking --its answer--> due
 ///
 /// An outcome, a failure, a cancellation or a lost sender winds it up, by
-/// further steps. The last event comes after those, so whoever sees it finds
-/// nothing left behind.
+/// further steps. The last event comes after those, so a client that sees it
+/// finds nothing left behind.
 class request_machine {
 public:
   /// @param identity Its id, action and author.

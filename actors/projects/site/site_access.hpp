@@ -10,9 +10,9 @@
 
 namespace agora {
 
-/// The masters and the schedulers that hold a site, with the rights of whoever
-/// changes it. Each request states a result and not a step, so it is repeated
-/// if a failover loses its answer.
+/// The masters and the schedulers that hold a site, with the rights of the user
+/// who changes it. Each request states a result and not a step, so it is
+/// repeated if a failover loses its answer.
 struct site_access {
   planning::master_call ask;
   /// Takes a tenant's path; empty for the root, or for the tenant of the token.

@@ -40,7 +40,7 @@ void add_agora_keys(translator::service_draft& draft) {
   translator::merge_into(draft.fields, own);
 }
 
-/// Whoever sets TZ and "0 9 * * *" means 09:00 on the service's own clock.
+/// With TZ, "0 9 * * *" means 09:00 in the time zone of the service.
 void add_schedule_zone(translator::service_draft& draft) {
   auto schedule = draft.fields["schedule"];
   auto zone = draft.fields["env"]["TZ"].text();

@@ -34,12 +34,12 @@ shim_job::await(bool until_end,
     return refusal_;
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::seconds silent_time{2};
-  const job_patience patience{timeout.value_or(project_.cluster.tool.timeout),
+  const job_timeouts timeouts{timeout.value_or(project_.cluster.tool.timeout),
                               timeout.value_or(project_.settings.wait_timeout)};
   auto has_told = false;
   for (auto began = clock::now();;) {
     auto waited = clock::now() - began;
-    if (auto run = job_->look(until_end, waited, patience))
+    if (auto run = job_->look(until_end, waited, timeouts))
       return std::move(*run);
     if (waited > silent_time && !timeout && job_->is_placed()
         && !std::exchange(has_told, true))
