@@ -5,6 +5,7 @@
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/json/json_codec.hpp"
 #include "runtime/json/json_value.hpp"
+#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/lookup.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/output/console.hpp"
@@ -14,19 +15,6 @@
 namespace agora {
 
 namespace {
-
-result<std::string> api_of_leader(cluster_client& masters) {
-  session::ToolRequest request;
-  request.mutable_get_masters();
-  auto answer = masters.ask(request);
-  if (!answer)
-    return answer.error();
-  for (const auto& master : answer->masters().masters())
-    if (master.number() == answer->masters().leader()
-        && master.has_http_address())
-      return (uses_tls() ? "https://" : "http://") + master.http_address();
-  return fail(errc::unreachable, "no master leads");
-}
 
 /// @returns errc::unreachable if the call may be repeated.
 status post_plan(const tool_settings& tool, const std::string& api,
@@ -60,13 +48,26 @@ status post_plan(const tool_settings& tool, const std::string& api,
 
 } // namespace
 
+result<std::string> leader_origin(cluster_client& masters) {
+  session::ToolRequest question;
+  question.mutable_get_masters();
+  auto answer = masters.ask(question);
+  if (!answer)
+    return answer.error();
+  for (const auto& master : answer->masters().masters())
+    if (master.number() == answer->masters().leader()
+        && master.has_http_address())
+      return cluster_scheme() + master.http_address();
+  return fail(errc::unreachable, "no master leads; see `agora masters`");
+}
+
 status plan_at_leader(const tool_settings& tool, cluster_client& masters,
                       const planning_call& call,
                       google::protobuf::Message& answer) {
   constexpr std::chrono::milliseconds pause{200};
   auto deadline = std::chrono::steady_clock::now() + tool.timeout;
   for (;; std::this_thread::sleep_for(pause)) {
-    auto api = api_of_leader(masters);
+    auto api = leader_origin(masters);
     auto bad = api ? post_plan(tool, *api, call, answer) : api.error();
     if (!bad || code_of(bad) != errc::unreachable
         || std::chrono::steady_clock::now() + pause >= deadline)

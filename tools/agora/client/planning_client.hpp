@@ -8,6 +8,10 @@ namespace agora {
 
 struct tool_settings;
 
+/// The scheme and address of the leader's HTTP port.
+/// @returns errc::unreachable while no master leads.
+result<std::string> leader_origin(cluster_client& masters);
+
 /// A POST to one of the routes of docs/reference/planning-api.md.
 struct planning_call {
   /// After /agora/v1/.

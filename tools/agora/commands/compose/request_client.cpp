@@ -10,6 +10,7 @@
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
+#include "tools/agora/client/planning_client.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -27,19 +28,6 @@ using request_clock = std::chrono::steady_clock;
 
 /// Above the time for which the leader keeps a call waiting.
 constexpr std::chrono::seconds turn_timeout{15};
-
-result<std::string> leader_origin(cluster_client& masters) {
-  session::ToolRequest question;
-  question.mutable_get_masters();
-  auto answer = masters.ask(question);
-  if (!answer)
-    return answer.error();
-  for (const auto& master : answer->masters().masters())
-    if (master.number() == answer->masters().leader()
-        && master.has_http_address())
-      return cluster_scheme() + master.http_address();
-  return fail(errc::unreachable, "no master leads; see `agora masters`");
-}
 
 /// @returns errc::unreachable if another attempt may succeed.
 result<std::string> call_master(const http_request& request,

@@ -54,11 +54,24 @@ rollback_plan plan_return(api_call& call, const ReleaseRecord& to) {
   return plan;
 }
 
-/// Whether `plan` would be accepted; else `call.found` has the errors.
-bool try_plan(api_call& call, rollback_plan plan) {
-  plan.change.dry_run = true;
-  call.commands.deploy(std::move(plan.change), call.found);
-  return call.found.errors.empty();
+/// Holds `plan` to the caller's rights, and answers with what `carry_out` makes
+/// of it. A dry run only checks it, and answers with `preview`.
+http_response
+follow_plan(api_call& call, rollback_plan plan,
+            const std::function<json_value()>& preview,
+            const std::function<json_value(rollback_plan)>& carry_out) {
+  if (auto denied
+      = check_project_rollback(project_of(call), call.table(), plan))
+    return access_response(denied);
+  json_value body;
+  if (call.dry_run()) {
+    plan.change.dry_run = true;
+    call.commands.deploy(std::move(plan.change), call.found);
+    body = preview();
+  } else {
+    body = carry_out(std::move(plan));
+  }
+  return call.found.errors.empty() ? json_response(body) : call.invalid();
 }
 
 /// Call it before the request's objects are deployed.
@@ -268,18 +281,16 @@ http_response roll_back_project(api_call& call) {
     return message_response(
       409, to == nullptr ? "No earlier release has succeeded"
                          : "Release " + number + " has not succeeded");
-  auto plan = plan_return(call, *to);
-  if (auto denied
-      = check_project_rollback(project_of(call), call.table(), plan))
-    return access_response(denied);
-  if (call.dry_run())
-    return try_plan(call, std::move(plan))
-             ? json_response(release_details(call.view, *to))
-             : call.invalid();
-  auto begun = call.commands.releases().roll_back(std::move(plan), call.found);
-  return begun == 0 ? call.invalid()
-                    : json_response(
-                      release_summary(call.view, releases_in(call).at(begun)));
+  auto preview = [&] {
+    return release_details(call.view, *to);
+  };
+  auto roll_back = [&](rollback_plan plan) {
+    auto begun
+      = call.commands.releases().roll_back(std::move(plan), call.found);
+    return begun == 0 ? json_value{}
+                      : release_summary(call.view, releases_in(call).at(begun));
+  };
+  return follow_plan(call, plan_return(call, *to), preview, roll_back);
 }
 
 http_response cancel_release(api_call& call) {
@@ -296,27 +307,26 @@ http_response cancel_release(api_call& call) {
                                    + " is a rollback, which cannot be "
                                      "cancelled; a later release replaces it");
   const auto* success = last_success(list);
-  auto plan = success != nullptr ? plan_return(call, *success)
-                                 : plan_withdrawal(*running, call.table());
-  if (auto denied
-      = check_project_rollback(project_of(call), call.table(), plan))
-    return access_response(denied);
-  if (call.dry_run())
-    return try_plan(call, std::move(plan))
-             ? json_response(release_summary(call.view, *running))
-             : call.invalid();
-  const auto& who = call.request.principal;
-  auto release = *running;
-  // A project's token must not remove jobs with an administrator's rights.
-  if (success == nullptr && project_of(call))
-    release.set_caller(stored_caller(*who));
-  release = call.commands.releases().cancel(
-    std::move(release),
-    "it was cancelled" + (is_authenticated(who) ? " by " + who->name() : ""),
-    std::move(plan), call.found);
-  return call.found.errors.empty()
-           ? json_response(release_summary(call.view, release))
-           : call.invalid();
+  auto preview = [&] {
+    return release_summary(call.view, *running);
+  };
+  auto cancel = [&](rollback_plan plan) {
+    const auto& who = call.request.principal;
+    auto release = *running;
+    // A project's token must not remove jobs with an administrator's rights.
+    if (success == nullptr && project_of(call))
+      release.set_caller(stored_caller(*who));
+    release = call.commands.releases().cancel(
+      std::move(release),
+      "it was cancelled" + (is_authenticated(who) ? " by " + who->name() : ""),
+      std::move(plan), call.found);
+    return release_summary(call.view, release);
+  };
+  return follow_plan(call,
+                     success != nullptr
+                       ? plan_return(call, *success)
+                       : plan_withdrawal(*running, call.table()),
+                     preview, cancel);
 }
 
 http_response forget_project(api_call& call) {
