@@ -4,7 +4,7 @@ foreach(suite advice agent_loss deletion restore definitions disks dns dns_hosts
               import migrating network_keys nginx_keys ports proxies readers
               release_commands serving shutdown sleep stateful stored
               stored_canary stored_compose stored_deletion stored_network
-              stored_releases stored_primary
+              stored_releases stored_requests stored_primary
               stored_rules stored_http stored_size traffic verdicts volumes)
   agora_suite(services.${suite} TIMEOUT 900)
 endforeach()
