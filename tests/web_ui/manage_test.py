@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The UI's changes in Chromium, judged by the admin tool and by tasks."""
 
+import concurrent.futures
 import hashlib
 import json
 import re
@@ -293,6 +294,40 @@ class ReleasesTest(ProjectsBase):
         self.assertRegex(do("remove_project", name="blog"),
                          "(?s)app /blog/web.*variable V.*release 1")
         self.assertNotIn("blog", self.agora("--tenant", "team", "app", "list"))
+
+    def test_a_request_and_a_running_release_are_cancelled(self):
+        def up(version, *flags, **keys):
+            file = self.cluster.directory / "compose.yaml"
+            file.write_text(json.dumps({"name": "wiki", "services": {"web": {
+                "image": f"{self.image}:{version}", "network_mode": "none",
+                "command": "sleep 900", "stop_grace_period": "0s",
+                "environment": {"V": version},
+                "x-agora": {"minReadySeconds": 0}, **keys}}}))
+            return self.tool("up", "-f", file, *flags)
+
+        self.addCleanup(self.tool, "project", "remove", "wiki")
+        self.assertEqual(up("1", "--wait").returncode, 0)
+        do, _ = log_in(self, "--level", "operator")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            self.registry.is_open.clear()
+            try:
+                pulling = pool.submit(up, "2")
+                do("look", links=["Projects", "wiki"], text="pulling")
+                do("in_project", name="wiki", label="Cancel request")
+                self.assertRegex(pulling.result().stderr,
+                                 "cancelled by .*; nothing was released")
+            finally:
+                self.registry.is_open.set()
+
+        up("3", healthcheck={"test": "false", "start_period": "1h"})
+        viewer, _ = log_in(self, "--level", "viewer")
+        self.assertNotIn("Cancel", viewer("look", links=["Projects", "wiki"],
+                                          text="deploying"))
+        do("in_project", name="wiki", label="Cancel release")
+        eventually(lambda: self.listed("project", "releases", "wiki")[
+            "releases"][0]["serving"])
+        self.assertEqual(self.agora("exec", "/wiki/web", "--", "sh", "-c",
+                                    "echo $V"), "1\n")
 
 
 class DomainsTest(Site):
