@@ -22,4 +22,8 @@ inline constexpr const char* withdrawn_label = "compose.withdrawn";
 /// files for it; `subPath`; and the two labels as `sent` and `withdrawn`.
 inline constexpr const char* variable = "AGORA_WITHDRAWN_UPLOADS";
 
+/// Among the missing features of an agent that may ignore that variable, as
+/// those of 0.24 do.
+inline constexpr const char* feature = "rollbacks of binds";
+
 } // namespace agora::sent_files

@@ -32,6 +32,7 @@ from postgres_case import (postgres, postgres_async, postgres_changes,
                            postgres_restored, start_idle)
 from postgres_years_case import postgres_upgrade, postgres_years
 from production import Production
+from project_upgrade_case import upgrade_project
 from rebalance_case import rebalance
 from release_case import releases
 from safe_defaults_case import (RentedCluster, safe_defaults,
@@ -55,7 +56,7 @@ WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story",
               "whole-story", "safe-defaults", "safe-defaults-upgraded"}
 # These cases upgrade from the previous release, which tools/test-long builds.
 UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story",
-            "safe-defaults-upgraded", "postgres-upgrade"}
+            "safe-defaults-upgraded", "postgres-upgrade", "upgrade-project"}
 PUBLIC = {"safe-defaults", "safe-defaults-upgraded"}
 # These cases build their clusters in their own ways.
 STARTS = {upgrade: start_previous_release, https: start_with_acme,
@@ -65,6 +66,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           postgres_async: start_idle, postgres_restored: start_idle,
           postgres_years: start_idle, postgres_upgrade: start_idle,
           upgrade_leader_last: start_previous_release,
+          upgrade_project: start_previous_with_init,
           whole_story: start_with_init,
           safe_defaults_upgraded: start_previous_with_init}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,

@@ -7,8 +7,10 @@ import pathlib
 import signal
 import subprocess
 
-from cluster import BIN, INHERITED, eventually
-from projects import ProjectsBase
+from cluster import BIN, INHERITED, connect, eventually
+from images import write_layout
+from projects import SHARED, ProjectsBase
+from secure import bearer
 
 
 class ProjectRequestsTest(ProjectsBase):
@@ -246,3 +248,38 @@ class ProjectRequestsTest(ProjectsBase):
         self.agora("project", "cancel", "again")
         self.assertEqual(sender.wait(timeout=100), 1)
         self.assertEqual(self.traces(), [])
+
+    def test_the_scheduler_refuses_a_call_of_a_former_leader(self):
+        def forget_in(term):
+            link, headers = connect(self.root, {
+                **bearer(self.token), "Agora-Leader-Term": str(term)})
+            self.addCleanup(link.close)
+            link.request("DELETE", "/agora/projects/stale/releases", None,
+                         headers)
+            return link.getresponse().status
+
+        self.begin("stale")
+        former = self.cluster.get("/masters")["term"]
+        self.cluster.kill("master1")
+        self.cluster.start("master1")
+        self.cluster.await_ready()
+        self.agora("up", "-f", self.write("1"), "--wait", "--timeout", "60s")
+        self.assertEqual(forget_in(former), 421)
+        self.assertEqual(len(self.releases()), 1)
+        self.assertEqual(forget_in(self.cluster.get("/masters")["term"]), 200)
+        self.assertEqual(self.releases(), [])
+
+    def test_an_image_with_a_volume_needs_only_the_role_of_volumes(self):
+        self.begin("stored")
+        self.addCleanup(self.agora, "policy", "set", "*", "--users",
+                        "root,nobody", "--host-paths", SHARED, "--privileged")
+        self.agora("policy", "set", "*", "--users", "nobody")
+        self.assertFails("agora policy set '*'", "up", "-f", self.write("1"))
+        self.assertEqual(self.traces(), [])
+
+        self.addCleanup(setattr, self.registry, "image", self.registry.image)
+        self.registry.image = write_layout(self.folder / "image",
+                                           Volumes={"/store": {}})
+        self.agora("up", "-f", self.write("2"), "--wait", token=self.token)
+        self.assertEqual(self.version(), "2")
+        self.assertEqual(self.traces(), ["app", "volume"])

@@ -136,6 +136,12 @@ void name_withdrawn_uploads(const App& app, task_variables& env) {
     env[sent_files::variable] = to_json(std::move(orders));
 }
 
+bool has_withdrawn_uploads(const App& app) {
+  task_variables env;
+  name_withdrawn_uploads(app, env);
+  return !env.empty();
+}
+
 void keep_named_variables(const App& app, task_variables& env,
                           v1::DockerRules& rules) {
   auto words = words_of_commands(app);

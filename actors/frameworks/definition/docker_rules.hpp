@@ -31,6 +31,9 @@ v1::DockerRules container_rules(const App& app);
 /// Tells the agent of the uploads that a rollback has withdrawn, if any.
 void name_withdrawn_uploads(const App& app, task_variables& env);
 
+/// Whether there are any.
+bool has_withdrawn_uploads(const App& app);
+
 /// Servers listen on $HOST and $PORT if those are set, which in Docker they are
 /// not. So this removes such variables of Agora's from `env`, unless the
 /// definition names them, and lets the image override the rest.

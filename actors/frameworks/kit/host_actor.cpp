@@ -6,9 +6,13 @@
 #include "actors/frameworks/kit/background_client.hpp"
 #include "actors/frameworks/kit/companion_runner.hpp"
 #include "actors/scheduler/scheduler_calls.hpp"
+#include "runtime/base/digits.hpp"
 #include "runtime/base/exception_text.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
+#include "runtime/contract/leader_term.hpp"
+#include "runtime/contract/release.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "runtime/contract/state_limits.hpp"
 #include "runtime/messaging/address.hpp"
 
@@ -48,6 +52,9 @@ struct scheduler_state {
   std::unique_ptr<scheduler_api> api;
   std::unique_ptr<companion_runner> companion;
   std::optional<api_frontend> frontend;
+  /// These two are about the master that it has last subscribed to.
+  uint64_t leader_term = 0;
+  bool has_old_leader = false;
   size_t loaded_keys = 0;
   /// While loading: what an earlier scheduler has left under journal_prefix.
   std::map<std::string, std::string> journal;
@@ -279,6 +286,31 @@ void fetch_limits(scheduler_ptr self) {
       });
 }
 
+void note_leader(scheduler_state& state, const v1::MasterInfo& leader) {
+  // Its id is its epoch: GENERATION.TERM.
+  state.leader_term
+    = leading_number<uint64_t>(leader.id().substr(leader.id().find('.') + 1));
+  // Releases up to 0.24 all have this version here.
+  state.has_old_leader = leader.version().ends_with(" 0.1.0");
+}
+
+bool is_from_former_leader(const scheduler_state& state,
+                           const http_request& request) {
+  uint64_t term = 0;
+  return read_decimal(field_value(request.headers, leader_term::header), term)
+         && term < state.leader_term;
+}
+
+/// A leader of 0.24 does not tell which agents are as old as itself.
+Event with_unknown_releases(Event event) {
+  static_assert(this_release == 25, "every leader tells that: delete this");
+  for (auto& offer : *event.mutable_offers()->mutable_offers())
+    if (offer.has_features())
+      (*offer.mutable_features()->mutable_missing())[sent_files::feature]
+        = "the leading master is of 0.24; upgrade it";
+  return event;
+}
+
 void handle_event(scheduler_ptr self, const Event& event) {
   auto& state = self->state;
   if (event.type() == Event::HEARTBEAT)
@@ -287,6 +319,7 @@ void handle_event(scheduler_ptr self, const Event& event) {
   if (state.companion)
     state.companion->handle(event);
   if (event.type() == Event::SUBSCRIBED) {
+    note_leader(state, event.subscribed().master_info());
     fetch_limits(self);
     state.machine->subscribed(event.subscribed());
   }
@@ -340,9 +373,14 @@ host_actor::behavior_type host_scheduler(scheduler_ptr self,
   request_flush(self);
   return {
     [self](const Event& event) {
+      if (self->state.has_old_leader && event.has_offers())
+        return handle_event(self, with_unknown_releases(event));
       handle_event(self, event);
     },
     [self](api_request& what) {
+      if (is_from_former_leader(self->state, what.request))
+        return what.reply->send(message_response(
+          leader_term::outdated_status, "Another master leads by now"));
       update_time(self);
       self->state.frontend->handle(std::move(what.request), what.reply);
       request_flush(self);

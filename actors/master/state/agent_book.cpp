@@ -2,11 +2,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/state/agent_book.hpp"
 
+#include "runtime/contract/program_build.hpp"
+#include "runtime/contract/release.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "storage/cluster/format/record_codec.hpp"
 
 #include <algorithm>
 
 namespace agora {
+
+namespace {
+
+/// An agent of 0.24 cannot report the lack of a feature that it does not know.
+session::IsolationSupport support_of(const session::AttachAgent& request) {
+  static_assert(this_release == 25, "every agent has this: delete it");
+  auto support = request.isolation();
+  if (program_build{request.software()}.version == previous_release)
+    (*support.mutable_missing())[sent_files::feature]
+      = "it is of 0.24; upgrade it";
+  return support;
+}
+
+} // namespace
 
 bool attached_agent::has_feature(std::string_view name) const {
   return isolation && std::ranges::count(isolation->features(), name) > 0;
@@ -37,7 +54,7 @@ void agent_book::attach(const agent_id& agent, session_number session,
   constexpr size_t name_bytes = 255;
   made.machine_name = request.machine_name().substr(0, name_bytes);
   made.http_port = request.http_port();
-  made.isolation = share(request.isolation());
+  made.isolation = share(support_of(request));
 }
 
 const attached_agent& agent_book::of(const agent_id& agent) const {

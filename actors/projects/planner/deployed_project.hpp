@@ -97,6 +97,9 @@ struct deployed_project {
   request_traces traces;
   /// The cluster has just started, and this step's plan lacks an agent.
   bool awaits_agent = false;
+  /// The apps that may run only in the role of volumes, which they get if their
+  /// images turn out to have a VOLUME.
+  std::set<std::string> apps_needing_volumes;
 
   scheduler_listing listing;
   /// All objects of the tenant's schedulers, jobs included.

@@ -13,6 +13,8 @@ namespace {
 /// The role that the app gets, whose policy may alone allow its image.
 json_value role_of_app(const deployed_project& project,
                        const site_object& app) {
+  if (project.apps_needing_volumes.contains(app.id))
+    return default_volume_role;
   const auto& role = app.fields["role"];
   auto is_shared = [](const json_value& mount) {
     return !mount["shared"].is_null();
@@ -38,7 +40,8 @@ json_value inspection_keys(const deployed_project& project,
 
 const image_inspector::inspection&
 image_inspector::inspect(const site_object& service, bool pulls) {
-  const std::pair key{service.fields["image"].text(), pulls};
+  const std::tuple key{service.fields["image"].text(), pulls,
+                       project_.apps_needing_volumes.contains(service.id)};
   if (!inspections_.contains(key))
     inspections_.emplace(
       key,
@@ -71,7 +74,7 @@ step_pause image_inspector::look() {
     if (pending.run)
       continue;
     if (waited > silent_time && pending.job.is_placed())
-      project_.events.tell_progress("pulling " + key.first);
+      project_.events.tell_progress("pulling " + std::get<0>(key));
     pause = std::max(pause, pause_after(waited));
   }
   return pause;

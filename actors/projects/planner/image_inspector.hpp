@@ -4,6 +4,8 @@
 
 #include "actors/projects/planner/deployed_project.hpp"
 
+#include <tuple>
+
 namespace agora::compose {
 
 /// Has agents pull images, and report their digests and VOLUMEs. A step first
@@ -33,8 +35,8 @@ public:
 
 private:
   deployed_project& project_;
-  /// By image and `pulls`.
-  std::map<std::pair<std::string, bool>, inspection> inspections_;
+  /// By image, `pulls`, and whether only the role of volumes may run it.
+  std::map<std::tuple<std::string, bool, bool>, inspection> inspections_;
 };
 
 } // namespace agora::compose

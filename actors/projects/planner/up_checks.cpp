@@ -3,6 +3,7 @@
 #include "actors/projects/planner/up_checks.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/resources/named_volumes.hpp"
 
 #include "agora/network/requests.pb.h"
 
@@ -32,8 +33,61 @@ json_value without_planned_parts(json_value sample, const site_plan& plan) {
     .set("tasks", std::move(tasks));
 }
 
+result<json_array> ask_obstacles(const deployed_project& project,
+                                 const json_value& part, json_array samples) {
+  if (samples.empty())
+    return json_array{};
+  auto answer
+    = project.scheduler.send({"POST", "/agora/obstacles",
+                              json_object{{"frameworkId", part["frameworkId"]},
+                                          {"samples", std::move(samples)}}});
+  if (!answer)
+    return answer.error();
+  return answer->body["obstacles"].items();
+}
+
+bool has_refusal(const json_array& obstacles, const std::string& id) {
+  return std::ranges::any_of(obstacles, [&](const json_value& obstacle) {
+    return obstacle["id"].text() == id
+           && obstacle["code"].text() == codes::launch_refused;
+  });
+}
+
+/// A VOLUME of its image moves an app from the role `*` to that of volumes. If
+/// only that one may run it, its `obstacles` wait until the image is inspected.
+status defer_refusals(deployed_project& project, const site_objects& wanted,
+                      const json_value& part, const json_array& samples,
+                      json_array& obstacles) {
+  if (!project.options.docker_rules || !project.options.awaits_image_volumes
+      || project.request.dry_run() || !project.listing.tenant.empty())
+    return {};
+  json_array moved;
+  for (const auto& sample : samples) {
+    const auto& id = sample["id"].text();
+    auto object = std::ranges::find_if(wanted, [&](const site_object& other) {
+      return other.kind == "app" && other.id == id;
+    });
+    if (auto demand = sample["demand"]; has_refusal(obstacles, id)
+                                        && demand["role"].text() == "*"
+                                        && object != wanted.end())
+      moved.emplace_back(sample).set("demand",
+                                     demand.set("role", default_volume_role));
+  }
+  auto remaining = ask_obstacles(project, part, moved);
+  if (!remaining)
+    return remaining.error();
+  for (const auto& sample : moved)
+    if (!has_refusal(*remaining, sample["id"].text()))
+      project.apps_needing_volumes.insert(sample["id"].text());
+  std::erase_if(obstacles, [&](const json_value& obstacle) {
+    return project.apps_needing_volumes.contains(obstacle["id"].text());
+  });
+  return {};
+}
+
 /// The agents of a cluster that has just started may lack the network briefly.
 result<json_array> obstacles_of_part(deployed_project& project,
+                                     const site_objects& wanted,
                                      const json_value& part,
                                      const std::set<std::string>& changed,
                                      const site_plan& plan) {
@@ -48,16 +102,12 @@ result<json_array> obstacles_of_part(deployed_project& project,
         > 0)
       joining.insert(sample["id"].text());
   }
-  if (samples.empty())
-    return json_array{};
-  auto answer
-    = project.scheduler.send({"POST", "/agora/obstacles",
-                              json_object{{"frameworkId", part["frameworkId"]},
-                                          {"samples", std::move(samples)}}});
-  if (!answer)
-    return answer.error();
-  auto found = answer->body["obstacles"].items();
-  for (const auto& obstacle : found)
+  auto found = ask_obstacles(project, part, samples);
+  if (auto failed = found
+                      ? defer_refusals(project, wanted, part, samples, *found)
+                      : found.error())
+    return failed;
+  for (const auto& obstacle : *found)
     project.awaits_agent |= !project.is_forced
                             && obstacle["code"].text() == codes::unmet_needs
                             && joining.contains(obstacle["id"].text());
@@ -98,7 +148,7 @@ status add_launch_obstacles(deployed_project& project,
     changed.insert(change["id"].text());
   std::map<std::string, std::vector<std::string>> ids_by_obstacle;
   for (const auto& part : plan.growth) {
-    auto found = obstacles_of_part(project, part, changed, plan);
+    auto found = obstacles_of_part(project, wanted, part, changed, plan);
     if (!found)
       return found.error();
     for (const auto& one : *found) {

@@ -7,7 +7,8 @@
 namespace agora::compose {
 
 /// Adds why services would not start to the plan's errors, or with --force to
-/// its warnings. The plan's secrets and volumes need not exist yet.
+/// its warnings. The plan's secrets and volumes need not exist yet. It
+/// leaves out the apps that it adds to `project.apps_needing_volumes`.
 status add_launch_obstacles(deployed_project& project,
                             const site_objects& wanted, site_plan& plan);
 

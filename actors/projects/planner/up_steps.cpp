@@ -32,6 +32,7 @@ private:
   step_result begin() override {
     enter(PLANNING);
     project.options = {};
+    project.apps_needing_volumes.clear();
     plan_ = {};
     planner_ = std::make_unique<up_planner>(project, release);
     if (auto failed = release.load())
@@ -172,8 +173,22 @@ private:
     return failed ? failed : step_result{go(bound(&up_steps::fill_volumes))};
   }
 
+  /// For the apps that check() has left out, which have their roles now.
+  status check_deferred() {
+    if (std::exchange(project.apps_needing_volumes, {}).empty())
+      return {};
+    plan_.warnings.clear();
+    if (auto failed
+        = add_launch_obstacles(project, planner_->site.objects, plan_))
+      return failed;
+    project.events.warn(plan_.warnings);
+    return project.events.check(plan_.errors);
+  }
+
   /// The volumes get their files before any service starts on them.
   step_result fill_volumes() {
+    if (auto refused = check_deferred())
+      return refused;
     // Another request may have made a new one by now, on another agent.
     if (!plan_.of_masters.empty() && !project.request.dry_run()) {
       auto failed = project.load();

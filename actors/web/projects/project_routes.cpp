@@ -105,14 +105,15 @@ struct request_routes {
     if (!call.turn.ParseFromString(asked.request.body)
         || call.turn.key().size() != key_bytes)
       return fail(errc::malformed_message, "the body is no agora.compose.Turn");
+    auto masters = master_reader{node, nullptr}.masters();
+    if (!masters || masters->leader() != masters->answered_by())
+      return fail(errc::not_leader, "this master does not lead");
     if (call.turn.has_request()) {
-      auto submitted = submit(reader, asked, group, id, call.turn.request());
+      auto submitted = submit(reader, asked, group, id, call.turn.request(),
+                              masters->term());
       if (!submitted)
         return submitted.error();
       call.submitted = std::move(*submitted);
-    } else if (auto masters = master_reader{node, nullptr}.masters();
-               !masters || masters->leader() != masters->answered_by()) {
-      return fail(errc::not_leader, "this master does not lead");
     }
     call.reply = [reply
                   = asked.reply](const result<compose::RequestView>& view) {
@@ -126,7 +127,8 @@ struct request_routes {
 
   result<compose::submission>
   submit(master_reader& reader, const exchange& asked, const std::string& group,
-         const std::string& id, compose::ProjectRequest request) const {
+         const std::string& id, compose::ProjectRequest request,
+         uint64_t term) const {
     // A step holds one of a few threads for that long.
     constexpr uint32_t longest_timeout_ms = 120'000;
     if (auto bad = check_request(request, group))
@@ -144,7 +146,7 @@ struct request_routes {
       role.substr(0, role.find('/')),
       name_of_caller(asked),
       compose::make_procedure(
-        access_for(node, {asked.who(), *scheduler, timeout, stop}), id,
+        access_for(node, {asked.who(), *scheduler, term, timeout, stop}), id,
         std::move(request))};
   }
 

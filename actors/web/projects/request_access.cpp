@@ -4,6 +4,7 @@
 
 #include "actors/projects/site/list_pages.hpp"
 #include "actors/web/destinations.hpp"
+#include "runtime/contract/leader_term.hpp"
 #include "runtime/http/cluster_request.hpp"
 #include "runtime/http/kept_connections.hpp"
 #include "runtime/security/crypto.hpp"
@@ -45,6 +46,8 @@ public:
                          {{"Content-Type", "application/json"}},
                          asked.body.is_null() ? "" : to_json(asked.body),
                          {}};
+    request.headers.emplace_back(leader_term::header,
+                                 std::to_string(sender_.term));
     if (asked.needs_key)
       request.headers.emplace_back("Idempotency-Key",
                                    encode_hex(secure_random(key_bytes)));
@@ -91,6 +94,8 @@ private:
       return got.error();
     if (got->status / 100 == 2)
       return answer_in(*got, values_limit);
+    if (got->status == leader_term::outdated_status)
+      return deposed_ = fail(errc::not_leader, "this master no longer leads");
     // A ticket may have expired, or have ended with a key rotation.
     auto refusal = refusal_in(*got);
     return got->status == 401 || got->status == 503

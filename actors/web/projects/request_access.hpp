@@ -13,6 +13,8 @@ namespace agora::web {
 struct request_sender {
   principal_ptr who;
   session::FrameworkSummary scheduler;
+  /// In which this master, as the leader, has taken the request.
+  uint64_t term = 0;
   /// For each request to the scheduler, with its repeats.
   std::chrono::milliseconds timeout;
   /// Ends each wait.
@@ -21,7 +23,8 @@ struct request_sender {
 
 /// The cluster for the steps of one request, with its sender's rights: the
 /// scheduler gets a ticket. Once this master has ceased to lead, every call
-/// fails, so that no step takes that for a small failure, and goes on.
+/// fails, so that no step takes that for a small failure, and goes on. The
+/// scheduler may know that first; see runtime/contract/leader_term.hpp.
 site_access access_for(const master_handles& node, request_sender sender);
 
 } // namespace agora::web

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/job/model/attempt_builder.hpp"
 
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/launch/app_executor.hpp"
 #include "actors/frameworks/definition/launch/task_info.hpp"
 #include "actors/frameworks/definition/launch/task_needs.hpp"
@@ -10,6 +11,7 @@
 #include "actors/frameworks/definition/task_files.hpp"
 #include "actors/frameworks/job/model/step_values.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "runtime/contract/task_output.hpp"
 #include "runtime/validation/container_options.hpp"
 
@@ -132,6 +134,9 @@ kit::placement_request placement_request_of(const Job& job,
     = kit::constraint_matcher{service::constraints_of(task), home_region};
   service::add_process_needs(task, request.features);
   service::add_network_needs(task, request.features);
+  // It would otherwise run on the files of a release that was rolled back.
+  if (service::has_withdrawn_uploads(task))
+    request.features.features.insert(sent_files::feature);
   return request;
 }
 

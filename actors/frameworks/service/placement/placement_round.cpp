@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/placement/placement_round.hpp"
 
 #include "actors/frameworks/definition/cluster_keys.hpp"
+#include "actors/frameworks/definition/docker_rules.hpp"
 #include "actors/frameworks/definition/task_network.hpp"
 #include "actors/frameworks/kit/placement/offer_round.hpp"
 #include "actors/frameworks/kit/placement/task_template.hpp"
@@ -17,6 +18,7 @@
 #include "actors/frameworks/service/state/predecessor.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "actors/scheduler/managed_scheduler.hpp"
+#include "runtime/contract/sent_files.hpp"
 #include "runtime/resources/reservations.hpp"
 #include "runtime/resources/resources_codec.hpp"
 
@@ -244,6 +246,10 @@ void placement_round::launch(contender& who, const kit::placement& placed) {
        || who.service.copies.is_behind_upload)
       && &who.spec == who.service.copies.relaxed.get())
     record.set_uses_copies(true);
+  // An app that has stopped for this launch must not wait for an upgrade.
+  if (on.offer->features().missing().contains(sent_files::feature)
+      && has_withdrawn_uploads(who.spec.app()))
+    record.set_keeps_later_files(true);
   if (who.trial > 0)
     record.set_trial(who.trial);
   if (who.awaits_answer)

@@ -3,6 +3,7 @@
 #include "actors/frameworks/service/projects/bind_history.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/release.hpp"
 #include "runtime/contract/sent_files.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -184,6 +185,29 @@ const Spec* unfinished_spec(const release_table& releases,
              && latest->apps().contains(id)
            ? &latest->apps().at(id)
            : nullptr;
+}
+
+std::string failure_of_binds(const ReleaseRecord& release,
+                             const service_table& table) {
+  static_assert(this_release == 25, "every agent returns files: delete this");
+  std::set<std::string> apps;
+  std::set<std::string> hosts;
+  for (const auto& entry : release.apps())
+    if (const auto* service = table.find(entry.first))
+      for (const auto& [id, instance] : service->instances)
+        if (instance.record.keeps_later_files()
+            && !instance.record.stopping()) {
+          apps.insert(entry.first);
+          hosts.insert(instance.record.host());
+        }
+  if (apps.empty())
+    return {};
+  return "the binds of " + join_words({apps.begin(), apps.end()}, ", ")
+         + " keep the files of a later release. Upgrade the masters and the "
+           "agent on "
+         + join_words({hosts.begin(), hosts.end()}, ", ") + " to "
+         + release_name(this_release)
+         + ", and use `agora app restart`; or run `up` with the earlier files";
 }
 
 std::vector<std::string> unreturned_binds(const ReleaseRecord& rollback,

@@ -27,6 +27,11 @@ void add_later_upload(ReleaseRecord& release, const std::string& volume,
 const Spec* unfinished_spec(const release_table& releases,
                             const std::string& id);
 
+/// Why an instance of `release` still has the files of a later one; empty if
+/// none has.
+std::string failure_of_binds(const ReleaseRecord& release,
+                             const service_table& table);
+
 /// A sentence for each bind whose files `rollback` does not return for sure.
 std::vector<std::string> unreturned_binds(const ReleaseRecord& rollback,
                                           const release_list& list,

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/projects/release_handler.hpp"
 
+#include "actors/frameworks/service/projects/bind_history.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/security/project_access.hpp"
 
@@ -387,6 +388,9 @@ void release_handler::ask(const ReleaseRecord& release, http_request request,
 }
 
 void release_handler::succeed(ReleaseRecord release) {
+  // This comes last, so that all else of a rollback has returned.
+  if (auto why = failure_of_binds(release, context_.table); !why.empty())
+    return give_up(std::move(release), why, failure_kind::lasting);
   // Only now do the apps have the digests of their images.
   for (auto& entry : *release.mutable_apps())
     if (const auto* target = context_.table.target_of(entry.first);

@@ -1,6 +1,8 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/words.hpp"
+#include "runtime/contract/sent_files.hpp"
+#include "runtime/resources/named_volumes.hpp"
 #include "tests/unit/actors/frameworks/service/resident_fixture.hpp"
 
 namespace agora::service {
@@ -239,6 +241,53 @@ TEST_F(ProjectReleaseTest, ARollbackWithdrawsAnUploadThatNoReleaseHas) {
     get("/v2/apps/shop/web")["app"]["labels"]["compose.withdrawn/shop/conf"]
       .text(),
     "20 30");
+}
+
+TEST_F(ProjectReleaseTest, ARollbackFailsIfAnAgentKeepsTheLaterFiles) {
+  offered_role = default_volume_role;
+  *agents[0].more.Add() = plan_named_volume(offered_role, "/shop/conf", {},
+                                            scalar_amount::of_milli(1000))
+                            .back()
+                            .create()
+                            .volumes(0);
+  take_away(agents[0], sent_files::feature);
+  auto settle = [&] {
+    for (int i = 0; i < 10; ++i) {
+      finish();
+      for (const auto& call : std::exchange(all_calls, {}))
+        if (call.has_pull_image()) {
+          v1::scheduler::Event event;
+          auto& pulled = *event.mutable_image_pull();
+          *pulled.mutable_task_id() = call.pull_image().task_id();
+          pulled.set_request(call.pull_image().request());
+          pulled.set_state(v1::ImagePull::PULLED);
+          handle(event);
+        }
+    }
+  };
+  auto release_bound = [&](const std::string& version) {
+    release({app("web", version,
+                 "'dockerRules':{},'container':{'docker':{'image':'web'},'"
+                 "volumes':[{'shared':'/shop/conf','containerPath':'/conf','"
+                 "copy':'files'}]},",
+                 "'compose.sent/shop/conf':'" + version + "',")});
+    settle();
+  };
+  release_bound("1");
+  release_bound("2");
+  EXPECT_EQ(request("POST", "/agora/projects/shop/rollback").status, 200);
+  settle();
+  EXPECT_THAT(states(), ElementsAre("SUCCEEDED", "SUCCEEDED", "FAILED"));
+  EXPECT_THAT(get("/agora/projects/shop/releases/3")["failure"].text(),
+              HasSubstr("agent on " + agents[0].host));
+  EXPECT_THAT(count_by(command_of), ElementsAre(testing::Pair("1", 1)));
+
+  agents[0].features.clear_missing();
+  EXPECT_EQ(request("POST", "/v2/apps/shop/web/restart").status, 200);
+  settle();
+  EXPECT_EQ(request("POST", "/agora/projects/shop/rollback?to=1").status, 200);
+  settle();
+  EXPECT_EQ(states().back(), "SUCCEEDED");
 }
 
 TEST(ReleaseTableTest, ALargeProjectExpiresItsOwnReleasesFirst) {
