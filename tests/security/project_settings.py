@@ -11,9 +11,12 @@ import shutil
 import subprocess
 
 from cluster import INHERITED, eventually
-from images import entry
+from images import entry, write_layout
+from registries import MockRegistry
 
 REPORT = 'echo "$(cat /run/secrets/key) $MODE $PW $URL"'
+BOUND_FILES = "copied/a", "bound/a"
+SOURCES = "echo $BUILT $(cat /copied/a) $(cat /bound/a)"
 
 
 class SettingsCases:
@@ -50,10 +53,13 @@ class SettingsCases:
         seed = int(os.environ.get("SEED", 1))
         dice = random.Random(seed)
         now = {"key": "k", "mode": "m"}
+        layout = self.cluster.directory / "image-of-model"
+        registry = self.enterContext(MockRegistry(write_layout(layout)))
         stored = {"mode": "m", "password": 'p$1 "x"'}
         releases = {}
         keys = {"environment": {"MODE": "${MODE}", "PW": None,
-                                "URL": "u:${PW}@$$h/${MODE:-none}"}}
+                                "URL": "u:${PW}@$$h/${MODE:-none}"},
+                "volumes": ["./copied:/copied:ro", "./bound:/bound"]}
 
         def ci(*words, **options):
             return self.agora(*words, token=self.token, **options)
@@ -63,15 +69,25 @@ class SettingsCases:
             releases[self.listed("project", "releases", "model")[
                 "releases"][0]["number"]] = dict(now)
 
+        def edit(value):
+            """All earlier tags move to the new image too."""
+            write_layout(layout, Env=[f"BUILT={value}"])
+            return self.checkout("a", value, **keys,
+                                 image=f"{registry.address}/model:{value}")
+
         def up(value):
-            ci(*self.checkout("a", value, **keys), "--override", "key")
-            release(key=value, mode=stored["mode"])
+            words = edit(value)
+            for name in BOUND_FILES:
+                (file := words[4].parent / name).parent.mkdir(exist_ok=True)
+                file.write_text(value)
+            ci(*words, "--override", "key")
+            release(key=value, mode=stored["mode"], source=value)
 
         def upload(value):
-            compose = self.checkout("a", **keys)[4].read_bytes()
-            self.assertReleases(self.archive(
-                compose, entry("key.txt", value.encode())), "?override=key")
-            release(key=value, mode=stored["mode"])
+            self.assertReleases(self.archive(edit(value)[4].read_bytes(), *(
+                entry(name, value.encode())
+                for name in ("key.txt", *BOUND_FILES))), "?override=key")
+            release(key=value, mode=stored["mode"], source=value)
 
         def rotate_file(value):
             ci("secret", "set", "model/key", stdin=value)
@@ -105,9 +121,10 @@ class SettingsCases:
             step(f"value{index}")
             password = stored["password"]
             self.assertEqual(
-                self.after_restart(REPORT),
-                f"{now['key']} {now['mode']} {password} "
-                f"u:{password}@$h/{now['mode']}",
+                self.after_restart(f"{REPORT}; {SOURCES}").splitlines(),
+                [f"{now['key']} {now['mode']} {password} "
+                 f"u:{password}@$h/{now['mode']}",
+                 " ".join([now["source"]] * 3)],
                 (seed, [done.__name__ for done in steps[:index + 1]]))
         for path in "/v2/apps/model/web", "/agora/projects/model/source":
             self.assertNotIn(password, self.http(
