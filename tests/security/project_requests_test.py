@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -283,3 +284,13 @@ class ProjectRequestsTest(ProjectsBase):
         self.agora("up", "-f", self.write("2"), "--wait", token=self.token)
         self.assertEqual(self.version(), "2")
         self.assertEqual(self.traces(), ["app", "volume"])
+
+    def test_a_new_bind_may_take_most_of_the_free_disk(self):
+        self.begin("roomy")
+        said = self.agora("up", "--wait", "-f", self.write("1", volumes=[{
+            "type": "bind", "source": "./data", "target": "/data",
+            "x-agora": {"size": "600MiB"}}]))
+        self.assertEqual(len(re.findall("volume +/roomy/bind-data", said)), 1,
+                         said)
+        self.assertEqual(self.agora("exec", "/roomy/web", "--", "cat",
+                                    "/data/seed"), "\0seed")

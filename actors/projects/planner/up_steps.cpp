@@ -1,10 +1,14 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "actors/planning/volumes/move_requests.hpp"
 #include "actors/projects/compose/translation/translation_codec.hpp"
 #include "actors/projects/planner/project_rules.hpp"
 #include "actors/projects/planner/project_steps.hpp"
 #include "actors/projects/planner/up_checks.hpp"
 #include "actors/projects/planner/up_planner.hpp"
+
+#include <algorithm>
+#include <functional>
 
 namespace agora::compose {
 
@@ -218,10 +222,30 @@ private:
     sent.held_back = {answer.held_back().begin(), answer.held_back().end()};
     if (auto failed = sent.times.empty() && sent.held_back.empty()
                         ? status{}
-                        : plan_again())
+                        : plan_with_filled_volumes())
       return failed;
     plan_.of_masters.clear();
     return show_plan();
+  }
+
+  /// The new volumes have taken their room, so a plan that made them again
+  /// would need it twice. They stay among the changes that the user sees.
+  status plan_with_filled_volumes() {
+    auto volumes = planning::list_volumes(project.cluster.ask);
+    if (!volumes)
+      return volumes.error();
+    project.facts.volumes = std::move(*volumes);
+    auto is_of_volume = [](const json_value& change) {
+      return change["kind"].text() == "volume";
+    };
+    auto made = std::move(plan_.changes);
+    std::erase_if(made, std::not_fn(is_of_volume));
+    if (auto failed = plan_again())
+      return failed;
+    plan_.unchanged += std::erase_if(plan_.changes, is_of_volume);
+    plan_.unchanged -= std::min(plan_.unchanged, made.size());
+    plan_.changes.insert(plan_.changes.begin(), made.begin(), made.end());
+    return {};
   }
 
   step_result show_plan() {
