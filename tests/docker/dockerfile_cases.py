@@ -20,7 +20,8 @@ SECRET = {"secrets": ["token"]}
 
 CASES = {
     "syntax": "# syntax=docker/dockerfile:1\nFROM BASE\nCOPY a.txt /",
-    "escape": "# escape=`\nFROM BASE\nRUN echo 'a\\b' `\n  c >/o",
+    "escape": "# escape=`\nFROM BASE\nRUN echo 'a\\b' `\n  c >/o\n"
+              "RUN echo $((1<<3)) >/p\nEXPOSE `\n  80",
     "check": "# check=skip=all;error=true\nFROM BASE as Odd\nRUN touch /o",
     "replacement": """FROM BASE
         ARG TAG=v1.2.3 EMPTY=
@@ -36,6 +37,10 @@ CASES = {
         ARG V TARGETARCH TARGETSTAGE
         RUN echo $MODE $V $TARGETARCH $TARGETSTAGE >/o
         ENV M=$MODE""",
+    "layers": """FROM BASE-layered
+        RUN find /top /kept -exec stat -c '%n %a %u %g %h %F' {} + | sort >/o
+        COPY --from=BASE-layered /top /copied
+        COPY --link --from=BASE-layered /kept /linked""",
     "scratch": f"""FROM scratch
         COPY --from=BASE / /
         CMD {WAIT}""",
@@ -67,7 +72,9 @@ CASES = {
         RUN --mount=target=.,source=src find . | sort >/two
         RUN --mount=type=bind,from=stage,source=/s,target=/s cp /s /three
         RUN --mount=type=bind,target=/src,rw echo changed >/src/a.txt
-        COPY a.txt /four""",
+        COPY a.txt /four
+        COPY b.md lock
+        RUN --mount=type=bind,source=a.txt,target=/app/lock cp lock /five""",
     "cache": """FROM BASE
         WORKDIR /app
         RUN --mount=type=cache,id=c,target=c,sharing=locked,mode=0750,uid=7,\\

@@ -16,6 +16,7 @@ import tarfile
 import threading
 import unittest
 
+import images
 import internet
 from dockerfile_cases import CASES, FILES, LINKS, REFUSED, WAIT
 from fixture import Site
@@ -29,6 +30,27 @@ BCRYPT = "$2b$04$arh8EK3vWNiKwi.8vYttkO0jmTq8tTesrom5owUGn40kfz8WvZ2Yy"
 # hold the sandbox and the volumes.
 MOUNTED = (".dockerenv", "dev", "proc", "sys", "etc/hostname", "etc/hosts",
            "etc/mtab", "etc/resolv.conf", "mnt", "var")
+
+
+def directory(name, **fields):
+    return images.entry(name, type=tarfile.DIRTYPE, **fields)
+
+
+# agora-fetch unpacks the first two for the builder. The last has no entry for
+# its directory, so it goes to BuildKit's own applier.
+LAYERS = (
+    [directory("top"), directory("top/emptied"), directory("top/gone"),
+     *map(images.entry, ("top/emptied/old", "top/gone/old", "top/file")),
+     directory("kept", mode=0o750, uid=7, gid=8),
+     images.entry("kept/set", b"set", mode=0o6755, uid=7, gid=8),
+     images.entry("kept/hard", type=tarfile.LNKTYPE, linkname="kept/set",
+                  mode=0o6755, uid=7, gid=8),
+     images.link("kept/soft", "../top")],
+    [directory("top", mode=0o711), directory("top/emptied"),
+     *map(images.entry, ("top/emptied/.wh..wh..opq", "top/emptied/new",
+                         "top/.wh.gone")),
+     directory("top/file")],
+    [images.entry("kept/late", b"late")])
 
 
 def tree_of(archive):
@@ -63,6 +85,7 @@ class DockerfilesTest(unittest.TestCase):
         site.init()
         internet.start_registry(site)
         internet.publish_image(site, "base", Cmd=WAIT.split(), Env=["OLD=base"])
+        internet.publish_image(site, "base-layered", *LAYERS, Cmd=WAIT.split())
         served = site.directory / "served"
         server = http.server.ThreadingHTTPServer(
             (CLIENT, 0), functools.partial(QuietHandler, directory=served))
@@ -88,6 +111,7 @@ class DockerfilesTest(unittest.TestCase):
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text)
         (folder / "src/main.py").chmod(0o751)
+        (folder / "b.md").chmod(0o2644)
         (folder / "src/empty").mkdir()
         (folder / "src/empty").chmod(0o3750)
         for name, target in LINKS.items():

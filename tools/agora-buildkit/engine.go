@@ -68,6 +68,7 @@ func newWorker(ctx context.Context, hosts docker.RegistryHosts, turns *semaphore
 		return nil, err
 	}
 	options.RegistryHosts = hosts
+	options.Applier = layerApplier{options.Applier}
 	return base.NewWorker(ctx, options)
 }
 

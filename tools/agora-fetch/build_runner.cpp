@@ -5,6 +5,7 @@
 #include "runtime/contract/built_images.hpp"
 #include "runtime/images/build_protocol.hpp"
 #include "runtime/isolation/registry_login.hpp"
+#include "tools/agora-fetch/layer_unpack.hpp"
 #include "tools/agora-fetch/restic.hpp"
 
 #include <sys/mount.h>
@@ -13,6 +14,7 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <sched.h>
 #include <unistd.h>
 
@@ -74,6 +76,25 @@ int run_build() {
   while (::read(STDIN_FILENO, rest.data(), rest.size()) > 0)
     continue;
   return 1;
+}
+
+status unpack_for_build(std::string_view mount,
+                        const std::filesystem::path& blob,
+                        const std::filesystem::path& layer) {
+  // agora-buildkit watches the disk.
+  const byte_meter unlimited = [](uint64_t) {
+    return status{};
+  };
+  auto use = mount == "bind" ? layer_use::build_bind : layer_use::build_overlay;
+  if (auto failed = unpack_layer(blob, layer, unlimited, unlimited, use))
+    return failed;
+  std::ifstream notes{layer / "notes"};
+  // The root has this note too, with an empty path.
+  for (std::string note; std::getline(notes, note, '\0');)
+    if (use == layer_use::build_overlay && note.size() > 1
+        && note[0] == static_cast<char>(layer_note::entered))
+      return fail(needs_flattening, "a layer has files before their directory");
+  return {};
 }
 
 } // namespace agora

@@ -152,7 +152,7 @@ private:
   /// @returns its digest; otherwise nothing.
   std::string lease_if_unchanged() const {
     auto location = cache_.location_of(name_, location_lifetime);
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): the process has one thread.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs now.
     const auto* file = std::getenv("REGISTRY_AUTH_FILE");
     auto digest = head_manifest(location,
                                 login_.auth_file.empty() && file != nullptr

@@ -11,6 +11,7 @@ namespace agora {
 namespace {
 
 constexpr size_t blob_block_bytes = size_t{128} << 10;
+constexpr size_t tar_block_bytes = size_t{1} << 20;
 
 } // namespace
 
@@ -31,7 +32,9 @@ layer_stream::layer_stream(const std::filesystem::path& blob,
     plain_locale_(::newlocale(LC_ALL_MASK, "C", nullptr)),
     earlier_locale_(::uselocale(plain_locale_)),
     blob_(archive_read_new(), archive_read_free),
-    tar_(archive_read_new(), archive_read_free) {
+    tar_(archive_read_new(), archive_read_free),
+    current_(tar_block_bytes),
+    ahead_(tar_block_bytes) {
   archive_read_support_filter_gzip(blob_.get());
   archive_read_support_filter_zstd(blob_.get());
   archive_read_support_format_raw(blob_.get());
@@ -40,6 +43,7 @@ layer_stream::layer_stream(const std::filesystem::path& blob,
     = archive_read_open_filename(blob_.get(), blob.c_str(), blob_block_bytes);
   if (archive_entry* whole = nullptr; state_ == ARCHIVE_OK)
     state_ = archive_read_next_header(blob_.get(), &whole);
+  read_ahead();
   archive_read_support_format_tar(tar_.get());
   archive_read_support_format_empty(tar_.get());
   archive_read_open(
@@ -55,19 +59,35 @@ layer_stream::~layer_stream() {
   ::freelocale(plain_locale_);
 }
 
+ssize_t layer_stream::decompress_block() {
+  auto size = archive_read_data(blob_.get(), ahead_.data(), ahead_.size());
+  if (size > 0)
+    hash_.add({ahead_.data(), static_cast<size_t>(size)});
+  return size;
+}
+
+void layer_stream::read_ahead() {
+  // With this policy, the caller does the work if no thread can be started.
+  if (state_ == ARCHIVE_OK)
+    ahead_bytes_ = std::async(std::launch::async | std::launch::deferred,
+                              &layer_stream::decompress_block, this);
+}
+
 ssize_t layer_stream::read_block(const void** block) {
-  size_t size = 0;
-  if (la_int64_t offset = 0; state_ == ARCHIVE_OK)
-    state_ = archive_read_data_block(blob_.get(), block, &size, &offset);
+  auto size = state_ == ARCHIVE_OK ? ahead_bytes_.get() : 0;
+  if (state_ == ARCHIVE_OK && size <= 0)
+    state_ = size == 0 ? ARCHIVE_EOF : ARCHIVE_FATAL;
   if (state_ != ARCHIVE_OK)
     return state_ == ARCHIVE_EOF ? 0 : -1;
-  if (auto err = on_read_(size)) {
+  if (auto err = on_read_(static_cast<uint64_t>(size))) {
     refusal_ = std::move(err);
     state_ = ARCHIVE_FATAL;
     return -1;
   }
-  hash_.add({static_cast<const char*>(*block), size});
-  return static_cast<ssize_t>(size);
+  current_.swap(ahead_);
+  *block = current_.data();
+  read_ahead();
+  return size;
 }
 
 std::string layer_stream::finish() {

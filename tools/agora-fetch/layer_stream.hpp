@@ -10,7 +10,9 @@
 #include <clocale>
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <memory>
+#include <vector>
 
 struct archive;
 
@@ -23,7 +25,8 @@ using byte_meter = std::function<status(uint64_t)>;
 /// The SHA-256 of a file, in hexadecimal. That of a missing file is empty.
 std::string digest_of_file(const std::filesystem::path& file);
 
-/// Reads the tar archive in a layer's blob, and hashes it in the same pass.
+/// Reads the tar archive in a layer's blob, and hashes it in the same pass. A
+/// second thread decompresses the next block while the caller writes files.
 class layer_stream {
 public:
   /// @param on_read Gets the size of each block after its decompression.
@@ -50,6 +53,9 @@ public:
 private:
   using archive_owner = std::unique_ptr<archive, int (*)(archive*)>;
 
+  /// Fills `ahead_`, and returns its size: 0 at the end, negative for damage.
+  ssize_t decompress_block();
+  void read_ahead();
   ssize_t read_block(const void** block);
 
   byte_meter on_read_;
@@ -60,6 +66,11 @@ private:
   archive_owner blob_;
   archive_owner tar_;
   int state_ = 0;
+  std::vector<char> current_;
+  std::vector<char> ahead_;
+  /// It is last, since its destructor waits for the thread that uses the
+  /// others.
+  std::future<ssize_t> ahead_bytes_;
 };
 
 } // namespace agora

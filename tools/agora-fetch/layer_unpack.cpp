@@ -78,7 +78,8 @@ bool write_entry_data(archive* tar, archive_entry* entry, int file) {
 /// ever replaced, so no path leads through a link.
 class layer_writer {
 public:
-  explicit layer_writer(fs::path root) : root_(std::move(root)) {
+  layer_writer(fs::path root, layer_use use)
+    : root_(std::move(root)), use_(use) {
     directories_[""].is_entered = true;
   }
 
@@ -192,6 +193,8 @@ private:
   }
 
   status add_whiteout(const std::string& parent, const std::string& name) {
+    if (use_ == layer_use::build_bind)
+      return irregular_layer("whiteouts, but no layer below it");
     auto& holder = directories_.at(parent);
     if (name != ".wh..opq") {
       holder.has_whiteouts = true;
@@ -203,8 +206,9 @@ private:
     if (parent.empty())
       return irregular_layer("an opaque root");
     holder.is_opaque = true;
-    return ::lsetxattr((root_ / parent).c_str(), opaque_attribute, "y", 1, 0)
-               == 0
+    const auto* attribute
+      = use_ == layer_use::store ? opaque_attribute : "user.overlay.opaque";
+    return ::lsetxattr((root_ / parent).c_str(), attribute, "y", 1, 0) == 0
              ? status{}
              : unpacking_failure();
   }
@@ -287,9 +291,10 @@ private:
     archive_entry_xattr_reset(entry);
     while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
       const std::string_view name = key;
-      // The first would steer overlayfs, and other layers' files inherit the
-      // second.
+      // The first two would steer overlayfs, and other layers' files inherit
+      // the last.
       if (name.starts_with("trusted.overlay.")
+          || (use_ != layer_use::store && name.starts_with("user.overlay."))
           || name == "system.posix_acl_default")
         return irregular_layer("an attribute that affects other layers");
       // umoci skips these, and those that the file system lacks.
@@ -302,6 +307,7 @@ private:
   }
 
   fs::path root_;
+  layer_use use_;
   /// Parents come before their children.
   std::map<std::string, directory> directories_;
   size_t names_bytes_ = 0;
@@ -311,8 +317,8 @@ private:
 
 /// @returns the notes.
 result<std::string> write_layer(archive* tar, const fs::path& root,
-                                const byte_meter& on_entry) {
-  layer_writer writer{root};
+                                const byte_meter& on_entry, layer_use use) {
+  layer_writer writer{root, use};
   for (archive_entry* entry = nullptr;;) {
     auto state = archive_read_next_header(tar, &entry);
     if (state == ARCHIVE_EOF)
@@ -338,13 +344,14 @@ status unpacking_failure() {
 }
 
 status unpack_layer(const fs::path& blob, const fs::path& layer,
-                    const byte_meter& on_read, const byte_meter& on_entry) {
+                    const byte_meter& on_read, const byte_meter& on_entry,
+                    layer_use use) {
   if (auto code = make_directories(layer / "rootfs", 0755)) {
     errno = code.value();
     return unpacking_failure();
   }
   layer_stream stream{blob, on_read};
-  auto notes = write_layer(stream.tar(), layer / "rootfs", on_entry);
+  auto notes = write_layer(stream.tar(), layer / "rootfs", on_entry, use);
   auto diff_id = notes ? stream.finish() : "";
   if (stream.refusal())
     return stream.refusal();
@@ -354,8 +361,9 @@ status unpack_layer(const fs::path& blob, const fs::path& layer,
     return irregular_layer("a damaged archive");
   return std::ofstream{layer / "notes"} << *notes << std::flush
              && std::ofstream{layer / "diff-id"} << diff_id << std::flush
-             && std::ofstream{layer / "bytes"} << disk_usage(layer)
-                                               << std::flush
+             && (use != layer_use::store
+                 || std::ofstream{layer / "bytes"} << disk_usage(layer)
+                                                   << std::flush)
            ? status{}
            : unpacking_failure();
 }

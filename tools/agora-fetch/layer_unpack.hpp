@@ -23,6 +23,17 @@ enum class layer_note : char {
   has_whiteouts = 'w',
 };
 
+/// Who mounts an unpacked layer.
+enum class layer_use : uint8_t {
+  /// The agent's containers, from its layer_store.
+  store,
+  /// A builder, by overlayfs with `userxattr`.
+  build_overlay,
+  /// A builder, which binds an image's lowest layer. Whiteouts would show
+  /// there.
+  build_bind,
+};
+
 /// Of all layers of an image.
 inline constexpr size_t notes_bytes_limit = size_t{2} << 20;
 
@@ -37,6 +48,7 @@ status unpacking_failure();
 /// errc::store_full; needs_flattening. The caller removes what is left.
 status unpack_layer(const std::filesystem::path& blob,
                     const std::filesystem::path& layer,
-                    const byte_meter& on_read, const byte_meter& on_entry);
+                    const byte_meter& on_read, const byte_meter& on_entry,
+                    layer_use use = layer_use::store);
 
 } // namespace agora

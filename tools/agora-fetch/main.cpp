@@ -177,7 +177,7 @@ int fetch(const fetch_plan& plan) {
 } // namespace
 } // namespace agora
 
-// NOLINTBEGIN(concurrency-mt-unsafe): the fetcher has one thread.
+// NOLINTBEGIN(concurrency-mt-unsafe): no other thread runs now.
 int main(int count, char** arguments) {
   // libarchive converts the names in an archive to the locale's encoding.
   std::setlocale(LC_CTYPE, "C.UTF-8");
@@ -189,6 +189,9 @@ int main(int count, char** arguments) {
     return agora::run_volume_work();
   if (count == 2 && std::string_view{arguments[1]} == "build")
     return agora::run_build();
+  if (count == 5 && std::string_view{arguments[1]} == "layer")
+    return agora::report(
+      agora::unpack_for_build(arguments[2], arguments[3], arguments[4]));
   if (count > 1 && std::string_view{arguments[1]} == "resume") {
     agora::guard_pause({arguments + 2, arguments + count});
     return 0;

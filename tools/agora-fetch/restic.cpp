@@ -85,7 +85,7 @@ result<std::string> read_listing(restic& program,
 } // namespace
 
 std::string own_variable(const char* name) {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the fetcher has one thread.
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs now.
   const auto* value = std::getenv(name);
   return value != nullptr ? value : "";
 }
