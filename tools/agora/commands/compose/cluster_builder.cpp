@@ -10,6 +10,7 @@
 #include "runtime/contract/program_build.hpp"
 #include "runtime/contract/release.hpp"
 #include "runtime/http/cluster_request.hpp"
+#include "runtime/http/kept_connections.hpp"
 #include "runtime/images/build_protocol.hpp"
 #include "runtime/security/crypto.hpp"
 #include "tools/agora/client/task_lookup.hpp"
@@ -38,15 +39,18 @@ result<http_response> post_to_leader(site_cluster& cluster,
   auto answer = cluster.masters.ask(question);
   if (!answer)
     return answer.error();
+  // An unchanged `up` would otherwise spend much of its time on handshakes.
+  auto options = with_credentials({});
+  options.is_repeatable = true;
   for (const auto& one : answer->masters().masters())
     if (one.number() == answer->masters().leader() && one.has_http_address())
-      return http_exchange(
+      return http_exchange_on_kept_connection(
         {"POST",
          cluster_scheme() + one.http_address() + "/agora/images",
          {{"Content-Type", "application/json"}},
          to_json(request),
          {}},
-        with_credentials({}));
+        options);
   return fail(errc::unreachable, "the leader has no HTTP port");
 }
 
