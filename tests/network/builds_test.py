@@ -151,8 +151,10 @@ class BuildsTest(BuildingCluster):
         self.type("curl -sf -H 'Host: shop.example' 127.0.0.1:8000", 22)
 
     def test_a_port_is_chosen_once_among_several(self):
-        self.enter("ports", {"Dockerfile": SERVER + "EXPOSE 81 53/udp",
-                             "index.html": "served"})
+        self.enter("ports", {"index.html": "served", "Dockerfile": SERVER + """
+            ARG TENS=8
+            ENV MORE=${TENS}1
+            EXPOSE $MORE 53/UDP"""})
         self.assertIn("(81, 8080); choose one with --port", self.type(
             "agora up --domain ports.example", 2))
         self.assertNotIn("/ports/", self.type("agora app list"))
@@ -296,7 +298,9 @@ class BuildsTest(BuildingCluster):
             "Dockerfile": f"{BASE}\nCOPY page /\nRUN echo ecno | rev",
             "page": "one", "compose.yaml": {"services": {
                 name: {"build": ".", "scale": 0} for name in "ab"}}})
-        said = self.type("truncate -s 2G video; agora up")
+        said = self.type("truncate -s 2G video; mkdir -m 0 closed; setpriv "
+                         "--bounding-set -dac_override,-dac_read_search "
+                         "agora up")
         self.assertEqual([said.count(words) for words in (
             "building", "sent 1 file, 3 bytes", "once")], [1, 1, 1])
         again = self.type("touch unnamed; agora up")
@@ -381,6 +385,10 @@ class BuildsTest(BuildingCluster):
         self.assertIn("only docker/dockerfile", self.type("agora up", 1))
         self.write({".dockerignore": "videos", "Dockerfile": SERVER})
         self.assertIn("is no name", self.type("agora up --domain 'a b'", 2))
+        for mode in 4644, 2755:
+            said = self.type(f"chmod {mode} src/a; agora up", 1)
+            self.assertIn("'src/a' has a set-id bit", said)
+            self.assertNotIn("sent", said)
 
     def test_a_full_disk_fails_the_build_and_no_app(self):
         self.enter("full", {"Dockerfile": SERVER, "index.html": "alive"})

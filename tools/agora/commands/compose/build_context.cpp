@@ -126,6 +126,22 @@ status check_context_size(const std::vector<files::tree_entry>& entries) {
                 + join_words(shown, ", "));
 }
 
+/// BuildKit sets a file's mode before it writes the file, and in a user
+/// namespace the write clears these bits. The image would silently lack them.
+status check_set_id_bits(const files::tree_entry& file,
+                         const std::string& shown) {
+  constexpr uint32_t runs_as_group = S_ISGID | S_IXGRP;
+  if ((file.mode & S_ISUID) == 0
+      && (file.mode & runs_as_group) != runs_as_group)
+    return {};
+  return fail(
+    errc::invalid_argument,
+    quoted_excerpt(shown)
+      + " has a set-id bit, which a build in the cluster cannot keep; "
+        "clear it with `chmod ug-s`, and use `COPY --chmod` if the "
+        "image needs it");
+}
+
 /// The options of BuildKit's frontend, without those of the contexts.
 json_value frontend_options(const json_value& build,
                             const std::string& platform) {
@@ -217,11 +233,12 @@ build_context::read_sources(const json_value& inputs) const {
   all.add(recipe + to_json(inputs));
   for (auto& entry : sources.entries) {
     if (S_ISREG(entry.mode)) {
+      auto shown = entry.path.substr(entry.path.find('/', 2) + 1);
+      if (auto bad = check_set_id_bits(entry, shown))
+        return bad;
       const unique_fd file{open_file(entry)};
       if (!file || (entry.link = images::hash_of_stream(file.get())).empty())
-        return fail(errc::io_failed,
-                    printable(files::cannot(
-                      "read", entry.path.substr(entry.path.find('/', 2) + 1))));
+        return fail(errc::io_failed, printable(files::cannot("read", shown)));
     }
     for (const auto& part :
          {entry.path, std::to_string(entry.mode), entry.link})
