@@ -9,6 +9,7 @@ import signal
 import subprocess
 import tempfile
 
+import images
 from cluster import eventually
 from network import Network, run
 
@@ -118,6 +119,19 @@ class Machine:
             done.stderr[-2000:], *(log.read_text()[-2000:] for log in
                                    self.root.glob("var/log/agora/*/*.log"))])
         return done.stdout
+
+    def build_and_run(self):
+        """Returns the line "tliub" if its cluster can build a Dockerfile."""
+        folder = self.root / "root/site"
+        folder.mkdir()
+        shutil.copy(images.BUSYBOX, folder)
+        (folder / "Dockerfile").write_text("""FROM scratch
+            COPY busybox /
+            RUN ["/busybox", "sh", "-c", "echo built | /busybox rev >/proof"]
+            CMD ["/busybox", "sleep", "900"]""")
+        return self.shell("""PATH=$PATH:/usr/local/bin; cd site
+            agora up --wait --wait-timeout 3m >&2
+            agora exec /site/web -- /busybox cat /proof""")
 
 
 @contextlib.contextmanager

@@ -191,6 +191,10 @@ class OneMachine(unittest.TestCase):
             cat epoll/max_user_watches pipe-user-pages-soft
             """).split(), [str(2**40), "0"])
 
+    def test_a_new_server_builds_a_dockerfile(self):
+        self.machine.shell(f"{INSTALL}; agorad init")
+        self.assertEqual(self.machine.build_and_run(), "tliub\n")
+
     def test_an_upgrade_keeps_changed_settings_without_a_question(self):
         shell = self.machine.shell
         settings = "ls -l /etc/agora; cat /etc/agora/*"

@@ -151,3 +151,4 @@ class UnitsTest(unittest.TestCase):
                 if flock --nonblock 0 </tmp/runs; then exit 1; fi
                 [[ $(cat /tmp/runs) == 1 ]]
                 eventually agora app scale /app 0 --wait""")
+            self.assertEqual(machine.build_and_run(), "tliub\n")
