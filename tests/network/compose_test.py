@@ -5,7 +5,6 @@ import json
 import logging
 import re
 import shlex
-import shutil
 import unittest
 
 import images
@@ -28,12 +27,6 @@ DATABASE = [
         grep -q altr /schema.sql || exec echo CREATE TABLE
         echo 'ERROR:  syntax error at or near "altr"' >&2
         exit 3""")]
-# The machine's /var is an overlay, on which buildah's default does not work.
-STORAGE = """[storage]
-driver = "vfs"
-runroot = "/run/buildah"
-graphroot = "/srv/buildah"
-"""
 IDLE = {"image": "oci:/srv/web:latest", "x-agora": {"minReadySeconds": 0}}
 
 
@@ -52,7 +45,6 @@ class ComposeTest(unittest.TestCase):
         images.write_layout(host.disk / "db", DATABASE, Cmd=["postgres"])
         images.write_layout(host.disk / "web", Cmd=[
             "sh", "-c", "echo $RELEASE >index.html; exec httpd -f -p 8080"])
-        host.shell(f"echo '{STORAGE}' >/etc/containers/storage.conf")
         host.shell(f"""agorad local --agents 1 --work-dir /srv/data \\
             --resources cpus:8 \\
             --balancer --agent-setting cgroups-root={host.cgroups} \\
@@ -203,8 +195,9 @@ class ComposeTest(unittest.TestCase):
             self.assertIn(message, self.type("agora up", 1))
         self.assertIn("create app /refused/wrong",
                       self.changes("up --dry-run --registry localhost:5000"))
-        self.assertIn("`buildah build` has failed", self.type(
-            "agora up --registry localhost:5000", 1))
+        self.assertRegex(self.type(
+            "DOCKER_HOST=unix:///srv/none agora up --registry localhost:5000",
+            1), "needs `docker`|`docker build` has failed")
         self.assertNotIn("refused", self.type(
             "agora app list; agora secret list; agora volumes"))
 
@@ -271,30 +264,6 @@ class ComposeTest(unittest.TestCase):
         self.type("agora up --wait; agora exec /dumps/db -- test ! -e /a/x")
         self.type("agora down -p dumps --volumes; agora up --wait")
         self.type("agora exec /dumps/db -- test -e /b/y")
-
-    def test_build_changes_services_only_with_their_sources(self):
-        self.enter("built")
-        shutil.copy(images.BUSYBOX, self.directory)
-        (self.directory / "registry.yml").write_text(json.dumps({
-            "version": "0.1", "http": {"addr": "127.0.0.1:5000"},
-            "storage": {"inmemory": {}}}))
-        self.type(f"{images.SERVERS}/usr/bin/docker-registry serve "
-                  "registry.yml >../logs/registry 2>&1 &")
-        wait("the registry listens",
-             lambda: self.type("curl -sf 127.0.0.1:5000/v2/ || :"))
-        service = {**IDLE, "image": "localhost/app",
-                   "command": "/busybox sleep 600"}
-        self.write({"worker": service, "web": {**service, "build": {
-            "args": {"FILE": "text"}, "labels": {"a": "b"}, "dockerfile_inline":
-            "FROM scratch\nARG FILE\n# RUN --mount=target=/in\n"
-            "COPY busybox $$FILE /"}}})
-        up = "agora up --wait --registry 127.0.0.1:5000"
-        self.assertIn("2 to create", self.type(f"echo one >text; {up}"))
-        for flag in ("", "--dry-run"):
-            self.assertIn("nothing to change", self.type(f"{up} {flag}"))
-        self.assertIn("2 to update", self.type(f"echo two >text; {up}"))
-        self.assertIn("two", self.type(
-            "agora exec /built/worker -- /busybox cat /text"))
 
     def test_renamed_service_does_not_join_its_orphan_on_a_volume(self):
         self.enter("renamed")

@@ -41,7 +41,7 @@ def parse_options():
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
     if unknown := set(options.suites) - {*SUITES, "docker", "costs",
-                                         "dockerfiles"}:
+                                         "dockerfiles", "registry"}:
         parser.error(f"no such suite: {', '.join(unknown)}")
     return options
 

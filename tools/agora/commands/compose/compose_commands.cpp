@@ -23,8 +23,9 @@ void add_commands(command& line, const tool_settings& tool, app_settings& app) {
   for (auto* parent : {&line, &nested}) {
     auto& up = parent->subcommand("up", "Starts or updates a Compose project.");
     add_shared(up, bring_up);
-    up.option("--registry", flags->registry,
-              "build on this machine, and push to this HOST[:PORT][/PATH]");
+    up.option(
+      "--registry", flags->registry,
+      "build with this machine's Docker, and push to this HOST[:PORT][/PATH]");
     up.option("--build-mem", flags->build_mem,
               "MiB that a build in the cluster requests, and may use");
     up.repeated("--domain", flags->domains, "[SERVICE=]NAME",

@@ -2,16 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/agora/commands/compose/image_builder.hpp"
 
-#include "actors/projects/compose/model/dockerfile.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/images/build_protocol.hpp"
-#include "runtime/node/node_program.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include <sys/wait.h>
 
-#include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
@@ -22,30 +19,45 @@ namespace agora::compose {
 
 namespace {
 
-/// @returns what buildah has written to `result_file`.
-result<std::string> run_buildah(std::vector<std::string> words,
-                                const std::string& result_file) {
-  std::string program = "buildah";
-  std::vector<char*> arguments{program.data()};
+/// @param output The file for its standard output. Without one, that goes to
+///               standard error.
+status run_docker(std::vector<std::string> words,
+                  const std::string& output = "") {
+  constexpr int not_found_status = 127;
+  const auto verb = words[0];
+  // Docker's legacy builder makes other images. An attestation has the time of
+  // its build, so unchanged sources would get a new digest.
+  words.insert(words.begin(), {"env", "DOCKER_BUILDKIT=1",
+                               "BUILDX_NO_DEFAULT_ATTESTATIONS=1", "docker"});
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
   for (auto& word : words)
     arguments.push_back(word.data());
   arguments.push_back(nullptr);
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-  if (words[0] == "inspect")
-    ::posix_spawn_file_actions_addopen(
-      &actions, STDOUT_FILENO, result_file.c_str(), O_WRONLY | O_CREAT, 0600);
+  if (!output.empty())
+    ::posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, output.c_str(),
+                                       O_WRONLY | O_CREAT, 0600);
   ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
   pid_t child = 0;
-  auto error = ::posix_spawnp(&child, program.c_str(), &actions, nullptr,
+  auto error = ::posix_spawnp(&child, arguments[0], &actions, nullptr,
                               arguments.data(), environ);
   ::posix_spawn_file_actions_destroy(&actions);
-  if (error != 0)
-    return fail(errc::io_failed, "cannot run buildah; install that package");
-  if (int outcome = 0; ::waitpid(child, &outcome, 0) < 0 || outcome != 0)
-    return fail(errc::io_failed, "`buildah " + words[0] + "` has failed");
-  auto text = read_text_file(result_file, size_t{1} << 20);
+  int outcome = 0;
+  if (error != 0 || ::waitpid(child, &outcome, 0) < 0
+      || (WIFEXITED(outcome) && WEXITSTATUS(outcome) == not_found_status))
+    return fail(errc::io_failed, "--registry needs `docker`; install it, or "
+                                 "leave the flag out to build in the cluster");
+  return outcome == 0
+           ? status{}
+           : fail(errc::io_failed, "`docker " + verb + "` has failed");
+}
+
+result<std::string> read_docker_output(const std::string& file) {
+  constexpr size_t bytes_limit = size_t{1} << 20;
+  auto text = read_text_file(file, bytes_limit);
   if (!text)
     return text;
   return text->substr(0, text->find('\n'));
@@ -55,33 +67,13 @@ const std::string& secret_id(const json_value& use) {
   return use[use["target"].text().empty() ? "source" : "target"].text();
 }
 
-/// A mount is a bind unless it names another type.
-bool is_bind_mount(const std::string& word) {
-  for (const auto* type :
-       {"type=cache", "type=secret", "type=ssh", "type=tmpfs"})
-    if (word.find(type) != std::string::npos)
-      return false;
-  return word.starts_with("--mount=");
-}
-
-/// buildah 1.28 does not notice that the files of a bind mount have changed.
-bool may_bind_files(const json_value& build) {
-  auto text = dockerfile_of(build);
-  for (const auto& line : split_words(text ? *text : "", "\n"))
-    if (!trim_blanks(line).starts_with('#')
-        && std::ranges::any_of(split_words(line, " \t"), is_bind_mount))
-      return true;
-  return false;
-}
-
-/// buildah's command for a service's `build`, without its files and secrets.
+/// Docker's command for a service's `build`, without its files and secrets.
 std::vector<std::string> build_arguments(const json_value& build,
                                          const std::string& platform) {
-  // The OCI format has no HEALTHCHECK.
-  std::vector<std::string> words{"build", "--format=docker", "--layers",
-                                 build["pull"].is_true() ? "--pull=always"
-                                                         : "--pull=missing"};
-  if (build["no_cache"].is_true() || may_bind_files(build))
+  std::vector<std::string> words{"build"};
+  if (build["pull"].is_true())
+    words.emplace_back("--pull");
+  if (build["no_cache"].is_true())
     words.emplace_back("--no-cache");
   if (!build["target"].text().empty())
     words.push_back("--target=" + build["target"].text());
@@ -96,9 +88,10 @@ std::vector<std::string> build_arguments(const json_value& build,
   return words;
 }
 
-/// @returns the image's id in buildah's store.
+/// @returns the image's id in Docker's store.
 result<std::string> build_locally(const model& source,
                                   const image_request& request,
+                                  const std::string& repository,
                                   const std::string& scratch) {
   const auto& context = request.build["context"].text();
   auto file = request.build["dockerfile"].text();
@@ -107,7 +100,7 @@ result<std::string> build_locally(const model& source,
     if (!(std::ofstream{file} << text.text()).flush())
       return fail(errc::io_failed, "cannot write " + file);
   } else if (context.starts_with('/')) {
-    // buildah would prefer a file of this name in the working directory.
+    // Docker would look for the file in the working directory.
     file = std::filesystem::path{context} / file;
   }
   auto words = build_arguments(
@@ -127,36 +120,39 @@ result<std::string> build_locally(const model& source,
         return fail(errc::io_failed, "cannot write " + path);
       words.push_back(join_words({"--secret=id=", id, ",src=", path}, ""));
     }
-  words.insert(words.end(),
-               {"--file=" + file, "--tag=localhost/" + request.name,
-                "--iidfile=" + scratch + "/id", "--", context});
-  return run_buildah(std::move(words), scratch + "/id");
+  words.insert(words.end(), {"--file=" + file, "--tag=" + repository,
+                             "--iidfile=" + scratch + "/id", "--", context});
+  if (auto failed = run_docker(std::move(words)))
+    return failed;
+  return read_docker_output(scratch + "/id");
 }
 
-result<std::vector<uint32_t>> inspect_ports(const std::string& id,
-                                            const std::string& scratch) {
-  auto text
-    = run_buildah({"inspect", "--type=image", "--format={{.Config}}", id},
-                  scratch + "/config");
-  auto configuration = text ? parse_json(*text) : text.error();
-  if (!configuration)
-    return configuration.error();
-  return images::tcp_ports_of(*configuration);
-}
-
-result<std::string> push_image(const std::string& id,
+/// The digest is read by the id, since another build may have taken the tag.
+result<built_image> push_image(const std::string& id,
                                const std::string& repository,
                                const std::string& scratch) {
-  std::vector<std::string> words{"push", "--quiet",
-                                 "--digestfile=" + scratch + "/digest"};
-  // Agents, too, need no HTTPS on loopback.
-  if (is_loopback(repository.substr(0, repository.find_first_of(":/"))))
-    words.emplace_back("--tls-verify=false");
-  words.insert(words.end(), {id, "docker://" + repository});
-  auto digest = run_buildah(std::move(words), scratch + "/digest");
-  if (!digest)
-    return digest;
-  return repository + "@" + *digest;
+  if (auto failed = run_docker({"push", "--quiet", repository}))
+    return failed;
+  if (auto failed
+      = run_docker({"inspect", "--type=image", "--format={{json .}}", id},
+                   scratch + "/image"))
+    return failed;
+  auto text = read_docker_output(scratch + "/image");
+  auto image = text ? parse_json(*text) : text.error();
+  if (!image)
+    return image.error();
+  for (const auto& pushed : (*image)["RepoDigests"].items()) {
+    auto parts = split_words(pushed.text(), "@");
+    // Docker leaves out the name of Docker Hub.
+    if (parts.size() == 2
+        && (repository == parts[0]
+            || repository.ends_with("docker.io/" + parts[0])))
+      return built_image{
+        join_words({repository, parts[1]}, "@"),
+        images::tcp_ports_of(json_object{{"config", (*image)["Config"]}})};
+  }
+  return fail(errc::conflict, "another build has taken the name " + repository
+                                + " meanwhile; try again");
 }
 
 } // namespace
@@ -193,14 +189,11 @@ result<built_image> build_image(const model& source,
     = std::filesystem::temp_directory_path(ignored) / "agora-build-XXXXXX";
   if (::mkdtemp(scratch.data()) == nullptr)
     return fail(errc::io_failed, "cannot create " + scratch);
-  auto id = build_locally(source, request, scratch);
-  auto ports = id ? inspect_ports(*id, scratch) : id.error();
-  auto image = ports ? push_image(*id, registry + "/" + request.name, scratch)
-                     : ports.error();
+  const auto repository = registry + "/" + request.name;
+  auto id = build_locally(source, request, repository, scratch);
+  auto image = id ? push_image(*id, repository, scratch) : id.error();
   std::filesystem::remove_all(scratch, ignored);
-  if (!image)
-    return image.error();
-  return built_image{std::move(*image), std::move(*ports)};
+  return image;
 }
 
 } // namespace agora::compose

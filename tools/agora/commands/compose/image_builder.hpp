@@ -17,10 +17,10 @@ struct built_image {
 result<std::map<std::string, std::string>>
 build_secrets(const model& source, const json_value& build);
 
-/// Builds and pushes with this machine's buildah, whose output goes to standard
+/// Builds and pushes with this machine's Docker, whose output goes to standard
 /// error.
 /// @returns "REGISTRY/NAME@DIGEST", the same for unchanged sources as long as
-///          buildah has its cache.
+///          Docker has its cache.
 result<built_image> build_image(const model& source,
                                 const image_request& request,
                                 const std::string& registry);

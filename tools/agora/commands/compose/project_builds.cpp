@@ -13,7 +13,7 @@ namespace agora::compose {
 namespace {
 
 status check_registry(const std::string& registry) {
-  // buildah would take any other first part for an account at Docker Hub.
+  // Docker would take any other first part for an account at Docker Hub.
   auto host = registry.substr(0, registry.find('/'));
   auto is_host
     = host == "localhost" || host.find_first_of(".:") != std::string::npos;
