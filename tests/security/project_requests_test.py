@@ -286,6 +286,10 @@ class ProjectRequestsTest(ProjectsBase):
         self.assertEqual(self.traces(), ["app", "volume"])
 
     def test_a_new_bind_may_take_most_of_the_free_disk(self):
+        # A project's removal keeps its binds, and other cases need the room.
+        [agent] = self.listed("agents")["agents"]
+        self.addCleanup(self.agora, "volume", "destroy",
+                        agent["info"]["id"]["value"], "roomy_bind-data")
         self.begin("roomy")
         said = self.agora("up", "--wait", "-f", self.write("1", volumes=[{
             "type": "bind", "source": "./data", "target": "/data",
