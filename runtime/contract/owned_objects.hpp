@@ -16,14 +16,36 @@ inline constexpr const char* owner_label = "agora.owner";
 /// the app's data, and must not take the app over.
 inline constexpr const char* owner_id_label = "agora.owner-id";
 
+/// A managed framework with this role, below a parent that has the whole
+/// cluster, gets a token for the whole cluster. It needs that for its apps.
+inline constexpr const char* cluster_operators_role = "agora-operators";
+
+/// The operator that comes with Agora. A service framework starts it on
+/// request.
+inline constexpr const char* postgres_operator_name = "agora-postgres";
+
+/// An agent with this feature retains a deleted app's data for an hour at
+/// least, which the move of that data to another app relies on.
+inline constexpr const char* retains_volumes_feature = "retains-volumes";
+
 /// How the lost data of an owned app returns. Its owner has the backups, which
 /// `agora volume restore` does not read.
 inline std::string restore_by_owner(const std::string& owner,
                                     const std::string& app) {
-  return owner == "agora-postgres"
+  return owner == postgres_operator_name
            ? "`agora-postgres restore " + app
-               + " --lost --as NEW` brings back what is archived"
+               + " --lost` brings back what is archived"
            : "only its owner, the framework " + owner + ", can bring it back";
+}
+
+/// Why nobody else deletes an owned app.
+inline std::string deletion_by_owner(const std::string& owner,
+                                     const std::string& app) {
+  return owner == postgres_operator_name
+           ? app + " is a database; `agora-postgres delete " + app
+               + "` deletes it"
+           : app + " belongs to the framework " + owner
+               + ", which would bring it back; if that is gone, use --force";
 }
 
 } // namespace agora

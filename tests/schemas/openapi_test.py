@@ -14,7 +14,8 @@ from documents import ROOT, closed_openapi, document, operations, rewritten
 # The APIs of Chronos and Metronome, and the relay that `servers` describes.
 # Only the service scheduler may call job-link.
 OTHER_ROUTES = re.compile(
-    r"/(v0/|v1/|scheduler/|info$|leader$|tenants/|agora/job-link$)")
+    r"/(v0/|v1/|scheduler/|info$|leader$|tenants/|agora/job-link$"
+    r"|agora/operators/[^/]+/)")
 
 TASK = {"cmd": "exec sleep 600", "cpus": 0.1, "mem": 32}
 APP = {**TASK, "id": "/shop/web", "portDefinitions": [], "minReadySeconds": 0,

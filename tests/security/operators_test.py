@@ -19,6 +19,8 @@ class OperatorsTest(SecureTest):
             tempfile.TemporaryDirectory(dir="/opt" if IS_ROOT else None)))
         shared.chmod(0o755)
         shutil.copy(BIN / "../tests/my-operator", shared)
+        shutil.copy(BIN / "agora-postgres", shared)
+        cls.programs = shared
         cls.definition = (
             ROOT / "tools/agora/template/operator/framework.json"
         ).read_text().replace("/usr/local/bin", str(shared))
@@ -31,6 +33,19 @@ class OperatorsTest(SecureTest):
         done = self.tool("framework", "call", "my-operator", "GET", "/sites/a")
         site = json.loads(done.stdout or "{}")
         return site.get("ready") and site
+
+    def refuse_upgrade_that_cannot_load(self):
+        """Another program cannot read its keys."""
+        other = json.loads(self.definition)
+        other["args"] = [str(self.programs / "agora-postgres"), "serve"]
+        other.pop("cmd", None)
+        done = self.tool("framework", "deploy", "-", "--wait",
+                         stdin=json.dumps(other))
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("cannot read its key", done.stdout + done.stderr)
+        self.agora("framework", "deploy", "-", "--wait", "--force",
+                   stdin=self.definition)
+        eventually(self.site)
 
     def test_its_app_serves_survives_a_prune_and_outlives_it(self):
         token = self.agora("token", "create", "--level", "operator")
@@ -51,6 +66,10 @@ class OperatorsTest(SecureTest):
         for group in [*files.rglob("*sites*")]:
             shutil.rmtree(group) if group.is_dir() else group.unlink()
         self.assertNotIn("/sites", self.agora("apply", files, "--prune"))
+
+        self.assertFails("belongs to the framework my-operator", "app",
+                         "destroy", "/sites", "--group")
+        self.refuse_upgrade_that_cannot_load()
 
         self.agora("framework", "remove", "my-operator", "--yes")
         with urllib.request.urlopen(f"http://{address}/", timeout=30) as page:

@@ -44,7 +44,7 @@ class ProjectRemovalTest(ProjectsBase):
         for way, app in [("agora-postgres delete /my-blog/db", "/my-blog/db"),
                          ("/user: it uses the secret my-blog/key", "/user")]:
             self.assertFails(way, "project", "remove", "my-blog")
-            self.agora("app", "destroy", app, "--wait")
+            self.agora("app", "destroy", app, "--force", "--wait")
         self.agora("project", "share", "my-blog", "key", "wiki")
         self.assertFails("agora project share my_blog key", "project", "remove",
                          "my-blog")

@@ -237,5 +237,8 @@ class SettingsCases:
         self.assertEqual(self.inside("cat /run/secrets/key"), "staging")
         # Its volume gives it the role `services`, which has a secret too.
         self.agora("secret", "set", "staging/db/password", "--restart",
+                   "--except=/staging/web", "--wait", stdin="skipped")
+        self.assertEqual(self.inside("cat /run/secrets/key"), "staging")
+        self.agora("secret", "set", "staging/db/password", "--restart",
                    "--wait", stdin="rotated")
         self.assertEqual(self.inside("cat /run/secrets/key"), "rotated")

@@ -67,7 +67,7 @@ class LostMachineTest(DataTest):
     def test_an_owned_database_names_its_owners_restore(self) -> None:
         self.deploy("/db", **DATABASE, backoffSeconds=0.1,
                     labels={"agora.owner": "agora-postgres"})
-        advice = "`agora-postgres restore /db --lost --as NEW`"
+        advice = "`agora-postgres restore /db --lost`"
         said = self.said("gone", self.agent_id(self.node_of("/db")), "--force")
         self.assertIn(advice, said)
         self.assertNotIn("volume restore", said)

@@ -5,8 +5,10 @@
 #include "actors/frameworks/kit/api_frontend.hpp"
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/text_file.hpp"
+#include "runtime/http/request_authentication.hpp"
 #include "runtime/metrics/latencies.hpp"
 #include "runtime/metrics/metric_text.hpp"
+#include "runtime/security/project_access.hpp"
 #include "runtime/security/security_counters.hpp"
 #include "runtime/workers/runtime_report.hpp"
 
@@ -43,6 +45,7 @@ request request_of(const kit::api_call& call) {
     asked.headers.emplace(ascii_lower(name), value);
   asked.headers.erase("authorization");
   asked.headers.erase("cookie");
+  asked.project = project_of(who).group;
   return asked;
 }
 
@@ -77,6 +80,29 @@ kit::route_result run_route(durable_machine& machine, const route& target,
   if (!answer)
     done.defer = [](const http_response&) {};
   return done;
+}
+
+permission permission_of(const route& target) {
+  return target.method == "GET" ? permission::view : permission::operate;
+}
+
+status authorize_for_projects(const route& target, const kit::api_call& call) {
+  const auto* who = call.request.principal.get();
+  auto project = project_of(who);
+  if (project && !call.captures.empty()
+      && !project.contains("/" + call.captures[0]))
+    return outside_of(project);
+  return authorize_in_project(
+    who, permission_of(target),
+    project && call.node.is_child_of_root ? "" : call.node.role);
+}
+
+kit::route_result run_project_route(durable_machine& machine,
+                                    const route& target,
+                                    const kit::api_call& call) {
+  auto denied = authorize_for_projects(target, call);
+  return denied ? kit::route_result{access_response(denied)}
+                : run_route(machine, target, call);
 }
 
 /// Answers with the route's own status if the scheduler ends before it can. To
@@ -274,8 +300,9 @@ std::vector<kit::api_route> durable_api::routes() {
         {one.method,
          std::string_view{one.path}.substr(1),
          one.action,
-         one.method == "GET" ? permission::view : permission::operate,
-         {std::bind_front(run_route, std::ref(machine_), std::cref(one))}});
+         one.is_for_projects ? permission::identify : permission_of(one),
+         {std::bind_front(one.is_for_projects ? run_project_route : run_route,
+                          std::ref(machine_), std::cref(one))}});
   return all;
 }
 

@@ -199,6 +199,11 @@ status durable_machine::own_job(json_value definition) {
   return noted(owned_.own(std::move(definition), true));
 }
 
+status durable_machine::move_app(const std::string& from,
+                                 json_value definition) {
+  return noted(owned_.move(from, std::move(definition)));
+}
+
 status durable_machine::disown(const std::string& id) {
   return noted(owned_.disown(id));
 }

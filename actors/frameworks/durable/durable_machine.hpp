@@ -39,6 +39,7 @@ public:
   status record(const std::string& action, const std::string& message) override;
   status own_app(json_value definition) override;
   status own_job(json_value definition) override;
+  status move_app(const std::string& from, json_value definition) override;
   status disown(const std::string& id) override;
   std::optional<owned_report> find_owned(const std::string& id) const override;
   void annotate(const std::string& id, app_note note) override;

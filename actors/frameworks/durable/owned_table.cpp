@@ -13,6 +13,8 @@ namespace agora::durable {
 namespace {
 
 constexpr kit::timestamp question_pause = 1'000;
+/// An app is down while it moves.
+constexpr kit::timestamp move_question_pause = 100;
 constexpr kit::timestamp job_question_pause = 5'000;
 constexpr kit::timestamp refusal_pause = 10'000;
 constexpr size_t objects_limit = 1'000;
@@ -50,7 +52,8 @@ std::string owned_table::encode(const object& one) {
                              {"definition", one.definition},
                              {"existed", one.has_existed},
                              {"version", one.version},
-                             {"disowned", one.is_disowned}});
+                             {"disowned", one.is_disowned},
+                             {"former", one.former}});
 }
 
 bool owned_table::load(const std::string& id, const std::string& value) {
@@ -62,6 +65,7 @@ bool owned_table::load(const std::string& id, const std::string& value) {
               .has_existed = (*record)["existed"].is_true(),
               .version = (*record)["version"].text(),
               .is_disowned = (*record)["disowned"].is_true(),
+              .former = (*record)["former"].text(),
               .report = {id}};
   return true;
 }
@@ -105,6 +109,29 @@ status owned_table::own(json_value definition, bool is_job) {
   one.report.message = "it is not deployed yet";
   save(id);
   return {};
+}
+
+status owned_table::move(const std::string& from, json_value definition) {
+  auto id = definition["id"].text();
+  auto source = all_.find(from);
+  // Otherwise it could get the data of an earlier app with that id.
+  if (source == all_.end() || source->second.is_job
+      || source->second.is_disowned || !source->second.has_existed
+      || has_heir(from))
+    return fail(errc::not_found, from + " is no owned app that has run");
+  if (all_.contains(id))
+    return fail(errc::conflict, id + " is owned, or is still being deleted");
+  if (auto bad = own(std::move(definition), false))
+    return bad;
+  all_.at(id).former = from;
+  save(id);
+  return {};
+}
+
+bool owned_table::has_heir(const std::string& id) const {
+  return std::ranges::any_of(all_, [&](const auto& entry) {
+    return entry.second.former == id;
+  });
 }
 
 status owned_table::disown(const std::string& id) {
@@ -166,7 +193,10 @@ std::optional<kit::timestamp> owned_table::next_review() const {
 void owned_table::review() {
   if (auto due = next_review(); !due || *due > now_)
     return;
-  ask_at_ = now_ + question_pause;
+  auto is_moving = std::ranges::any_of(all_, [](const auto& entry) {
+    return !entry.second.former.empty();
+  });
+  ask_at_ = now_ + (is_moving ? move_question_pause : question_pause);
   ask_for_apps();
   if (ask_jobs_at_ > now_)
     return;
@@ -242,12 +272,23 @@ void owned_table::take(const std::string& id, uint64_t revision,
   auto& one = found->second;
   auto is_foreign = seen.exists && seen.owner_id != framework_id_;
   if (one.is_disowned && (!seen.exists || is_foreign)) {
+    one.is_gone = true;
+    if (has_heir(id))
+      return;
     all_.erase(found);
     return state_.write(key_of(id), std::nullopt);
   }
   if (is_foreign)
     return tell(id, {id, verdict::failed,
                      id + " exists, and does not belong to this framework"});
+  if (!one.former.empty() && !seen.exists)
+    return inherit(id);
+  if (!one.former.empty()) {
+    one.former.clear();
+    one.has_existed = true;
+    ask_at_ = 0;
+    save(id);
+  }
   if (std::exchange(one.is_sent, false) && seen.exists) {
     one.version = seen.version;
     one.has_existed = true;
@@ -278,6 +319,24 @@ void owned_table::take(const std::string& id, uint64_t revision,
   if (seen.report.message.empty())
     seen.report.message = "it is not deployed yet";
   tell(id, seen.report);
+}
+
+/// The new id is known to be free before the former app is stopped. The heir
+/// arrives without instances, since it has that app's definition at first.
+void owned_table::inherit(const std::string& id) {
+  const auto former = all_.at(id).former;
+  auto source = all_.find(former);
+  if (source != all_.end() && !source->second.is_gone) {
+    if (!std::exchange(source->second.is_disowned, true))
+      save(former);
+  } else if (all_.at(id).retry_at <= now_) {
+    change(id,
+           json_request("POST", "/services/agora/restore" + former
+                                  + "?stopped=true&force=true&as=" + id),
+           [](object&, const status& failure) {
+             return failure;
+           });
+  }
 }
 
 void owned_table::deploy(const std::string& id, bool exists) {

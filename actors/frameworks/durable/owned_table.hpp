@@ -34,6 +34,7 @@ public:
   }
 
   status own(json_value definition, bool is_job);
+  status move(const std::string& from, json_value definition);
   status disown(const std::string& id);
   [[nodiscard]] std::optional<owned_report> find(const std::string& id) const;
   void annotate(const std::string& id, app_note note);
@@ -51,7 +52,7 @@ public:
 
 private:
   struct object {
-    // These five are stored.
+    // These six are stored.
     bool is_job = false;
     json_value definition;
     /// The cluster has had it, so its data may wait to be restored.
@@ -60,7 +61,11 @@ private:
     /// one.
     std::string version = {};
     bool is_disowned = false;
+    /// The app whose volumes it has yet to get.
+    std::string former = {};
 
+    /// It was disowned for a move, and the cluster no longer has it.
+    bool is_gone = false;
     /// `definition` was accepted, and the next view has its version.
     bool is_sent = false;
     bool is_busy = false;
@@ -86,6 +91,8 @@ private:
   void ask_for_job(const std::string& id);
   void end_question(const status& failure);
   void take(const std::string& id, uint64_t revision, sighting seen);
+  [[nodiscard]] bool has_heir(const std::string& id) const;
+  void inherit(const std::string& id);
   void deploy(const std::string& id, bool exists);
   void change(const std::string& id, http_request request,
               std::function<status(object&, status)> done);

@@ -92,6 +92,8 @@ struct request {
   std::string user = {};
   /// By lower-case name, without credentials.
   std::map<std::string, std::string> headers = {};
+  /// As in "/shop", if the client's token is only for that project.
+  std::string project = {};
 };
 
 struct response {
@@ -127,6 +129,10 @@ struct route {
   bool is_open = false;
   /// What an open route answers while the scheduler is not active.
   int inactive_status = 503;
+  /// A project's token may call it too, if the first capture is an id within
+  /// that project. Without a wildcard, the handler must heed request::project.
+  /// docs/frameworks/operators.md has the routes that `up` and `down` call.
+  bool is_for_projects = false;
 };
 
 /// A gauge, or a counter if its name ends in "_total".
@@ -230,6 +236,14 @@ public:
   /// 1, and more after each restore of the cluster from a backup. Store it to
   /// notice in start() that the state may be older than the world it describes.
   [[nodiscard]] virtual uint64_t generation() const = 0;
+
+  /// Deletes the owned app `from`, and gives its volumes to the new app of
+  /// `definition`, which must have the same paths. The move has ended once
+  /// find_owned(from) has nothing. On the way, the agents retain the data, so
+  /// one with a short `volume-retention` would lose it.
+  [[nodiscard]] virtual status move_app(const std::string& from,
+                                        json_value definition)
+    = 0;
 
 protected:
   ~context() = default;

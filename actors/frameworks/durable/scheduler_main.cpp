@@ -13,6 +13,8 @@
 #include "runtime/node/node_program.hpp"
 #include "runtime/resources/role_name.hpp"
 
+#include <algorithm>
+
 namespace agora::durable {
 
 namespace {
@@ -100,14 +102,18 @@ result<running_node> start_program(const framework& what,
   auto address = settings.advertise.value_or(
     node_address{public_host(listen.host), listener->port});
   track_masters(settings.cluster.masters);
-  auto security = secure_server(settings.security, address.host,
-                                settings.cluster.masters, system);
+  auto security = secure_server(
+    settings.security, address.host, settings.cluster.masters, system,
+    std::ranges::any_of(routes, &route::is_for_projects));
   if (!security)
     return security.error();
-  const kit::node_description node{
+  kit::node_description node{
     settings.name,       to_string(address),
     what.name,           {},
     guard_of(*security), settings.role == "*" ? "" : settings.role};
+  const auto& managed = settings.cluster.driver.managed;
+  node.is_child_of_root
+    = managed && managed->path.find('/') == std::string::npos;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable.
   const auto* apps_token = std::getenv("AGORA_APPS_TOKEN");
   auto host = durable_host_options(

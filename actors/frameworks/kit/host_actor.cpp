@@ -11,6 +11,8 @@
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/wakeup_timer.hpp"
 #include "runtime/contract/leader_term.hpp"
+#include "runtime/contract/loading_schedulers.hpp"
+#include "runtime/contract/markers.hpp"
 #include "runtime/contract/release.hpp"
 #include "runtime/contract/sent_files.hpp"
 #include "runtime/contract/state_limits.hpp"
@@ -46,7 +48,7 @@ struct scheduler_state {
   wall_clock followed_clock;
   caf::actor_addr owner;
   framework_driver_actor driver;
-  /// As it subscribes, without roles.
+  /// As it subscribes.
   v1::FrameworkInfo info;
   std::unique_ptr<scheduler_machine> machine;
   std::unique_ptr<scheduler_api> api;
@@ -183,11 +185,29 @@ void flush(scheduler_ptr self) {
     self->scheduled_send(self, next, caf::tick_atom::value);
 }
 
+/// Sends the roles of the subscription, so it precedes the machine's own calls.
+void announce_loaded(scheduler_ptr self) {
+  auto& info = self->state.info;
+  if (has_label(info, loading_label)) {
+    auto& labels = *info.mutable_labels()->mutable_labels();
+    labels.erase(std::ranges::find(labels, loading_label, &v1::Label::key));
+    v1::scheduler::Call call;
+    call.set_type(v1::scheduler::Call::UPDATE_FRAMEWORK);
+    auto& update = *call.mutable_update_framework();
+    *update.mutable_framework_info() = info;
+    *update.mutable_suppressed_roles() = info.roles();
+    self->send(self->state.driver, std::move(call));
+  }
+  // From here on, the machine chooses them.
+  info.clear_roles();
+}
+
 void activate(scheduler_ptr self) {
   auto& state = self->state;
   state.at = scheduler_state::phase::active;
   update_time(self);
   state.machine->begin();
+  announce_loaded(self);
   state.frontend->set_loaded();
   for (const auto& update : std::exchange(state.early_updates, {}))
     state.machine->handle(update);
@@ -353,7 +373,6 @@ host_actor::behavior_type host_scheduler(scheduler_ptr self,
   });
   state.driver = std::move(driver);
   state.info = options.driver.info;
-  state.info.clear_roles();
   state.origin = self->clock().now() - options.clock().time_since_epoch();
   auto made = options.make(options.seed);
   state.machine = std::move(made.machine);

@@ -26,6 +26,8 @@ struct node_description {
   std::string role = {};
   /// Begins the names of the headers Leader and Via.
   std::string header_prefix = "Agora-";
+  /// It has a role, but its parent is the root, whose projects it may serve.
+  bool is_child_of_root = false;
 
   std::string url() const {
     return (guard ? "https://" : "http://") + address;

@@ -3,6 +3,7 @@
 #include "actors/frameworks/kit/scheduler_server.hpp"
 
 #include "actors/frameworks/kit/request_memory.hpp"
+#include "runtime/contract/loading_schedulers.hpp"
 #include "runtime/http/runtime_route.hpp"
 #include "runtime/node/node_program.hpp"
 
@@ -39,6 +40,9 @@ serve_scheduler(caf::actor_system& system, node_control& control,
     };
   }
   auto managed = std::move(framework.driver.managed);
+  if (managed)
+    host.driver.info.mutable_labels()->add_labels()->set_key(
+      std::string{loading_label});
   framework.driver = host.driver;
   framework.driver.managed = std::move(managed);
   auto node = host.node;

@@ -101,7 +101,7 @@ agora_library(actors/frameworks/service_api ACTORS
           api/health_judge.cpp api/change_checks.cpp api/verdict_judge.cpp
           api/failed_releases.cpp api/release_views.cpp
           api/routes/release_routes.cpp api/routes/console_route.cpp
-          api/routes/settings_routes.cpp
+          api/routes/settings_routes.cpp api/routes/operator_routes.cpp
   DEPENDS agora::actors_frameworks_job_model
           agora::actors_frameworks_service_decisions agora::runtime_http_server
           agora::runtime_metrics agora::actors_frameworks_definition_api

@@ -6,6 +6,7 @@
 #include "actors/master/access/host_rules.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/built_images.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/resources/named_volumes.hpp"
 #include "runtime/resources/role_name.hpp"
 #include "runtime/security/certificates.hpp"
@@ -190,13 +191,22 @@ std::string cluster_authority::agent_ticket(Principal who,
 }
 
 std::map<std::string, std::string>
-cluster_authority::scheduler_variables(const framework_record& child,
+cluster_authority::scheduler_variables(const cluster_state& state,
+                                       const framework_record& child,
                                        const std::string& task) const {
   auto lineage = child.lineage.value_or(v1::Lineage{});
   Principal claims;
   claims.set_level(Principal::OPERATOR);
   claims.set_name("scheduler/" + lineage.path());
-  claims.set_role(lineage.declaration().role());
+  const auto* parent
+    = state.find_framework(id_of<framework_id>(lineage.parent_id()));
+  // Only a token for the whole cluster can have subscribed with the role "*".
+  auto acts_for_cluster = lineage.declaration().role() == cluster_operators_role
+                          && !lineage.declaration().has_tenancy()
+                          && parent != nullptr && !parent->lineage
+                          && std::ranges::count(parent->info.roles(), "*") > 0;
+  if (!acts_for_cluster)
+    claims.set_role(lineage.declaration().role());
   claims.set_id(scheduler_token_id(child.id.text(), task));
   claims.set_framework_id(child.id.text());
   claims.set_task_id(task);

@@ -72,7 +72,7 @@ public:
 
   /// The variables with which a managed scheduler reaches the masters.
   std::map<std::string, std::string>
-  scheduler_variables(const framework_record& child,
+  scheduler_variables(const cluster_state& state, const framework_record& child,
                       const std::string& task) const;
 
   /// Answers issue_certificate.

@@ -395,7 +395,7 @@ secrets_for(const cluster_state& state, const cluster_key& key,
   if (const auto* child = framework_run_by(*record);
       child != nullptr && authority != nullptr)
     for (const auto& [name, value] :
-         authority->scheduler_variables(*child, *record->id))
+         authority->scheduler_variables(state, *child, *record->id))
       (*secrets.mutable_variables())[name] = value;
   size_t bytes = 0;
   auto resolve = [&](const v1::Secret& secret, bool) {

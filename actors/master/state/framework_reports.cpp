@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/state/framework_reports.hpp"
 
+#include "runtime/contract/loading_schedulers.hpp"
 #include "runtime/contract/markers.hpp"
 #include "runtime/network/network_keys.hpp"
 #include "runtime/validation/claimed_networks.hpp"
@@ -45,7 +46,9 @@ v1::FrameworkStatus::State reported_state(const framework_record& framework) {
   if (framework.has_ended())
     return v1::FrameworkStatus::ENDED;
   if (framework.connected())
-    return v1::FrameworkStatus::CONNECTED;
+    return has_label(framework.info, loading_label)
+             ? v1::FrameworkStatus::STARTING
+             : v1::FrameworkStatus::CONNECTED;
   return framework.incarnation == 0 ? v1::FrameworkStatus::STARTING
                                     : v1::FrameworkStatus::DISCONNECTED;
 }

@@ -125,8 +125,33 @@ TEST_F(OwnedTest, AnAppThatOthersDeleteReturnsWithItsVolumes) {
     return all;
   };
   auto before = keys(await(verdict::succeeded));
-  api.request_services("DELETE", "/v2/apps/db");
+  EXPECT_THAT(api.request_services("DELETE", "/v2/apps/db").body,
+              HasSubstr("belongs to the framework owner"));
+  api.request_services("DELETE", "/v2/apps/db?force=true");
   EXPECT_EQ(keys(await(verdict::succeeded)), before);
+}
+
+TEST_F(OwnedTest, AMoveTakesTheVolumesAlongOnceTheNewIdIsFree) {
+  own(database);
+  auto volumes = [](const owned_report& report) {
+    std::set<std::string> all;
+    for (const auto& instance : report.instances)
+      all.insert(instance.key.substr(instance.key.find('.')) + instance.host);
+    return all;
+  };
+  auto before = volumes(await(verdict::succeeded));
+  api.request_services("PUT", "/v2/apps/moved", R"({"cmd": "theirs"})");
+  auto move = [](context& in) {
+    return in.move_app("/db", parse_json(database)->set("id", "/moved"));
+  };
+  EXPECT_EQ(act(move), 200);
+  EXPECT_EQ(act(move), 409);
+  await(verdict::failed, "/moved");
+  EXPECT_EQ(app()["tasksRunning"].number(), 2);
+  api.request_services("DELETE", "/v2/apps/moved?force=true");
+  cluster.crash_framework(*api.active());
+  EXPECT_EQ(volumes(await(verdict::succeeded, "/moved")), before);
+  EXPECT_TRUE(app().is_null());
 }
 
 TEST_F(OwnedTest, AnAppOfSomebodyElseIsNeitherChangedNorDeleted) {

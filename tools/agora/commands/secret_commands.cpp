@@ -25,6 +25,8 @@ struct secret_flags {
   std::string source = "-";
   bool allows_empty = false;
   bool restart = false;
+  /// An app that --restart leaves to the caller.
+  std::string except;
   bool wait = false;
   std::chrono::milliseconds wait_timeout = std::chrono::minutes{10};
 };
@@ -105,7 +107,10 @@ tool_exit restart_users(access_call& call, const secret_flags& flags,
                         const session::TaskList& users) {
   // It stops at the first failure, so that a wrong value does not spread.
   for (const auto& [key, app] : outdated_apps(users))
-    if (auto failed = restart_for_secret(call, flags, key.first, key.second))
+    if (auto failed
+        = key.second == flags.except
+            ? status{}
+            : restart_for_secret(call, flags, key.first, key.second))
       return report(
         fail(code_of(failed),
              key.second + ": " + text_of(failed)
@@ -266,6 +271,8 @@ void add_secret_commands(command& line, const tool_settings& tool,
   set.flag("--allow-empty", flags->allows_empty, "store an empty value too");
   set.flag("--restart", flags->restart,
            "replace the instances of apps that have an earlier value");
+  set.option("--except", flags->except,
+             "an app that --restart leaves alone, such as /shop/db");
   set.flag("--wait", flags->wait,
            "restart one app after the other; stop at one that does not work");
   set.option("--wait-timeout", flags->wait_timeout, "for each app");

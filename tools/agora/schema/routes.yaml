@@ -201,7 +201,7 @@ routes:
     DELETE /agora/rebalance/{id}: {name: cancelRebalance, does: "Starts no further move of an app, a pod or a group", 200: MovePlans}
     GET /agora/deleted: {name: listDeleted, does: Lists the services that can be restored, 200: {keys: {deleted: [Volumes]}}}
     DELETE /agora/deleted/{id}: {name: forgetDeleted, does: Forgets the definitions of deleted services, takes: [deletedAt, dryRun], 200: {keys: {deleted: [Volumes]}}}
-    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, force, dryRun, rollbackAfter, embed], 200: Change}
+    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, stopped, force, dryRun, rollbackAfter, embed], 200: Change}
 
   projects:
     GET /agora/projects: {name: listProjects, does: Lists each project's latest release, 200: {keys: {projects: [Release]}}}
@@ -220,6 +220,7 @@ routes:
 
   owners:
     PUT /agora/owners/{name}: {name: reportOwner, does: "Takes a framework's notes on its apps, and gives their state", body: {keys: {apps: {map: object}}, required: [apps]}, 200: {keys: {apps: {map: object}}}}
+    PUT /agora/operators/{name}: {name: startOperator, does: "Starts agora-postgres, unless it runs", takes: [dryRun], 200: object}
     POST /agora/replace/{id}: {name: replaceInstance, does: "Gives an instance up, and retains its data", takes: [instanceKey, dryRun], 200: object}
 
   tenants:

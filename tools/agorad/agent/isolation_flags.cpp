@@ -12,6 +12,7 @@
 #include "runtime/base/logfmt.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/isolation/cgroup_root.hpp"
 #include "runtime/isolation/registry_login.hpp"
 #include "runtime/messaging/tcp_socket.hpp"
@@ -263,6 +264,9 @@ make_container_host(const isolation_flags& flags, agent_options& options) {
   if (!host)
     return host;
   const auto& support = options.isolation = (*host)->support();
+  if (constexpr std::chrono::seconds least_retention = std::chrono::hours{1};
+      options.gc.volume_retention.value_or(least_retention) >= least_retention)
+    options.isolation.add_features(retains_volumes_feature);
   if (auto err = read_lending_flags(flags, options))
     return err;
   if (options.guard && support.missing().contains("devices")

@@ -35,7 +35,7 @@ subject subject_of(std::string_view action) {
                 "list_deployments", "list_queue", "get_info", "get_leader",
                 "deploy_definitions", "list_keys", "get_site", "apply_site",
                 "list_volume_users", "list_deleted", "diagnose_services",
-                "list_endpoints", "list_projects"}))
+                "list_endpoints", "list_projects", "start_operator"}))
     return subject::any;
   if (is_among({"list_app_tasks", "list_app_versions", "get_app_version",
                 "get_app", "restart_app", "update_app", "kill_app_tasks",

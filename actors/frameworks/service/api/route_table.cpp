@@ -6,6 +6,7 @@
 #include "actors/frameworks/service/api/project_routes.hpp"
 #include "actors/frameworks/service/api/routes/canary_routes.hpp"
 #include "actors/frameworks/service/api/routes/definition_routes.hpp"
+#include "actors/frameworks/service/api/routes/operator_routes.hpp"
 #include "actors/frameworks/service/api/routes/owner_routes.hpp"
 #include "actors/frameworks/service/api/routes/release_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
@@ -145,6 +146,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
    operate, {cancel_rebalance}},
   {"PUT", "agora/owners/?", "report_owner",
    operate, {with_body<report_owner>, kit::route_kind::heartbeat}},
+  {"PUT", "agora/operators/?", "start_operator", operate, {start_operator}},
   {"POST", "agora/replace/+", "replace_instance", operate, {replace_instance}},
   {"GET", "agora/deleted", "list_deleted", view, {list_deleted}},
   {"DELETE", "agora/deleted/*", "forget_deleted", operate, {forget_deleted}},

@@ -7,6 +7,7 @@
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/project_routes.hpp"
 #include "actors/frameworks/service/api/route_table.hpp"
+#include "actors/frameworks/service/api/routes/operator_routes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/api/routes/usage_routes.hpp"
 #include "actors/frameworks/service/api/service_metrics.hpp"
@@ -91,6 +92,10 @@ std::vector<kit::api_route> service_api::routes() {
     {"GET, POST, PUT, PATCH, DELETE", "tenants/+", "use_tenant",
      permission::identify,
      {std::bind_front(forward_to_tenant, std::cref(machine_.view())),
+      kind::direct}},
+    {"GET, POST, PUT, PATCH, DELETE", "agora/operators/?/+", "use_operator",
+     permission::view,
+     {open(std::bind_front(forward_to_operator, std::cref(machine_.view()))),
       kind::direct}},
     {"GET", "agora/hosts", "read_catalog", permission::read_catalog,
      {own(&service_api::list_hosts), kind::local}},

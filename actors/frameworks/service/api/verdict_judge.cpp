@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/service/api/verdict_judge.hpp"
 
+#include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
 #include "runtime/contract/codes.hpp"
 
@@ -79,9 +80,12 @@ verdict verdict_judge::decide(const service_entry& service,
       && cause_of(service.failure).step() == v1::TaskCause::PULL)
     said += ". The old version still serves; correct the release, or roll it "
             "back.";
-  // Many programs exit until their database is up.
+  // Many programs exit until their database is up. A scheduler waits instead.
+  auto may_recover = lock != nullptr
+                     && (!is_framework(service.last_spec().app())
+                         || lock->record.has_deadline());
   if (health.is == is::crashing)
-    return {lock == nullptr || health_.needs_change(service) ? failed : pending,
+    return {!may_recover || health_.needs_change(service) ? failed : pending,
             codes::crashing, said, true};
   if (health_.needs_change(service))
     return {failed, codes::launch_refused, said};

@@ -8,6 +8,7 @@
 #include "actors/frameworks/service/codec/framework_codec.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
 #include "actors/frameworks/service/state/network_membership.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/resources/role_name.hpp"
 
 #include <algorithm>
@@ -95,6 +96,12 @@ void check_removal(const service_change& change, const service_table& table,
                 "/id",
                 "too many deleted apps with volumes are kept; make room with "
                 "`agora app deleted` and `agora app forget`");
+  // Its owner would bring it back, after an outage.
+  if (const auto* spec = table.target_of(id);
+      spec != nullptr && !change.force
+      && spec->app().labels().contains(owner_label))
+    found.require(false, "/id",
+                  deletion_by_owner(spec->app().labels().at(owner_label), id));
   auto child = table.children.find(id);
   if (change.removes_frameworks || child == table.children.end()
       || table.target_of(id) == nullptr)

@@ -9,6 +9,7 @@
 #include "actors/frameworks/service/deployment/take_over.hpp"
 #include "actors/frameworks/service/model/service_kind.hpp"
 #include "actors/frameworks/service/projects/bind_history.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/contract/project_definitions.hpp"
 
 #include <algorithm>
@@ -66,6 +67,10 @@ void add_returning_app(rollback_plan& plan, const std::string& id, Spec spec,
                 id
                   + " would start on empty volumes; bring it back with `agora "
                     "app restore` first");
+  found.require(
+    present == nullptr || !present->app().labels().contains(owner_label), "/id",
+    "that release runs " + id
+      + " as a plain service, and an operator runs it now");
   if (present != nullptr)
     keep_present_count(spec, *present);
   if (present != nullptr && present->app().has_backup())

@@ -292,7 +292,10 @@ framework_handler::watch_scheduler(service_entry& service) {
     which.record.set_unsubscribed(!is_subscribed);
     context_.table.save_instance(id, which);
   }
-  if (is_subscribed)
+  // A large state may take long to load, and a replacement would start over.
+  auto is_loading = is_last && !task.empty()
+                    && reported.state() == v1::FrameworkStatus::STARTING;
+  if (is_subscribed || is_loading)
     return std::nullopt;
   const auto& failover = service.last_spec().app().failover();
   auto seconds = is_last || !child.status ? failover.reconnect_timeout_seconds()

@@ -88,6 +88,34 @@ std::vector<std::string> error_output_of(const tool_settings& tool,
   return lines;
 }
 
+result<http_response> call_child(const nesting_request& asked,
+                                 const managed_child& child,
+                                 const http_request& request) {
+  // Another program may have its last address by now.
+  if (child.framework.state() != "connected")
+    return fail(errc::unreachable,
+                "its scheduler is not subscribed; `agora explain framework "
+                  + asked.path() + "` says why");
+  return services_client{asked.tool, child.framework}.exchange(request);
+}
+
+/// A project's token sees no framework, and a tenant's need not name its
+/// tenant. So their own scheduler passes the request on.
+/// @param unfound The result for any other token.
+result<http_response> call_through_parent(const nesting_request& asked,
+                                          const status& unfound,
+                                          http_request request) {
+  if (code_of(unfound) != errc::not_found || !uses_tls())
+    return unfound;
+  cluster_client cluster{asked.tool.masters, asked.tool.timeout};
+  if (auto who = own_principal(cluster);
+      !who || (who->project().empty() && who->role().empty()))
+    return unfound;
+  auto name = asked.path().substr(asked.path().rfind('/') + 1);
+  request.target.insert(0, "/agora/operators/" + percent_encode(name));
+  return services_client{asked.tool, asked.app.services}.exchange(request);
+}
+
 } // namespace
 
 result<managed_child> find_child(const tool_settings& tool,
@@ -171,25 +199,25 @@ tool_exit call_framework(const nesting_request& asked) {
                        "give a method and a path, such as GET /items"));
   auto child
     = find_child(asked.tool, asked.app, asked.path(), "managed framework");
-  if (!child)
-    return report(child.error());
-  // Another program may have its last address by now.
-  if (child->framework.state() != "connected")
-    return report(
-      fail(errc::unreachable, "its scheduler is not subscribed; `agora explain "
-                              "framework "
-                                + asked.path() + "` says why"));
-  auto answer = services_client{asked.tool, child->framework}.exchange(
-    {what.method,
-     what.route,
-     {{"Content-Type", "application/json"}},
-     what.body,
-     {}});
+  const http_request request{what.method,
+                             what.route,
+                             {{"Content-Type", "application/json"}},
+                             what.body,
+                             {}};
+  auto answer = child ? call_child(asked, *child, request)
+                      : call_through_parent(asked, child.error(), request);
   if (!answer)
     return report(answer.error());
   // A framework's text must not control the terminal.
   auto body = parse_json(answer->body);
   return body ? print_json(*body) : print_text(printable(answer->body) + "\n");
+}
+
+tool_exit start_framework(const nesting_request& asked) {
+  auto failed
+    = api_of(services_client{asked.tool, asked.app.services})
+        .change({"PUT", "/agora/operators/" + percent_encode(asked.what.name)});
+  return failed ? report(failed) : tool_exit::ok;
 }
 
 tool_exit restart_framework(const nesting_request& asked) {

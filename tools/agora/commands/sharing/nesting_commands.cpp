@@ -97,6 +97,8 @@ void add_nesting_commands(command& line, const tool_settings& tool,
                    app)
     .argument("FILE", app.file,
               "its definition in JSON or YAML; - for standard input");
+  named(add(frameworks, "start", start_framework,
+            "Starts the operator agora-postgres, unless it runs."));
   add_change_flags(
     named(add(frameworks, "restart", restart_framework,
               "Replaces its scheduler; its tasks keep running.")),

@@ -59,6 +59,7 @@ tool_exit create_project(const nesting_request& asked);
 
 // framework_commands.cpp
 tool_exit deploy_framework(const nesting_request& asked);
+tool_exit start_framework(const nesting_request& asked);
 tool_exit restart_framework(const nesting_request& asked);
 tool_exit call_framework(const nesting_request& asked);
 tool_exit remove_framework(const nesting_request& asked);

@@ -2,10 +2,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/frameworks/definition/container_codec.hpp"
 #include "actors/frameworks/job/model/job_codec.hpp"
+#include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/preparation/step_task.hpp"
+#include "runtime/contract/owned_objects.hpp"
 
 namespace agora::service {
+
+namespace {
+
+/// An operator's app has its image's clients, and secrets that are not the
+/// project's. The job scheduler would refuse a console with those.
+void limit_to_project(App& task, const project_scope& project) {
+  const auto whole = task;
+  auto& secrets = *task.mutable_secrets();
+  for (const auto& [key, secret] : whole.secrets())
+    if (!project.has_secret(secret.source()))
+      secrets.erase(key);
+  for (const auto& [variable, key] : whole.secret_env())
+    if (!secrets.contains(key))
+      task.mutable_secret_env()->erase(variable);
+  task.mutable_container()->clear_host_volumes();
+}
+
+} // namespace
 
 http_response get_console(api_call& call) {
   const auto& table = call.table();
@@ -22,6 +42,9 @@ http_response get_console(api_call& call) {
   job.set_at_most_once(true);
   *job.mutable_task()
     = task_of_console(table.scope, spec, list_addresses(table, spec.app()));
+  if (auto project = project_of(call);
+      project && spec.app().labels().contains(owner_label))
+    limit_to_project(*job.mutable_task(), project);
   // Its JSON has only those keys of the app that jobs have too.
   auto definition = jobs::write_job(job);
   definition.take("id");

@@ -103,6 +103,9 @@ http_response restore_deleted(api_call& call) {
                                     "choose the earlier one with --deleted-at");
   if (auto refusal = refuse_project_change(call, plan.change, true))
     return *refusal;
+  for (auto& [id, spec] : plan.change.services)
+    if (spec && call.flag("stopped"))
+      set_instances(*spec, 0);
   for (const auto& id : plan.taken)
     call.found.warn(id, "exists again, and stays as it is");
   if (auto refusal = call.read_options(plan.change))

@@ -109,7 +109,7 @@ std::string waiting_reason(const api_call& call, const service_entry& service,
   if (!which.files.error.empty())
     return "has outdated files (" + which.files.error + ")";
   if (which.record.unsubscribed())
-    return "running, but not subscribed";
+    return "running, but not subscribed, or still loading its state";
   for (const auto& task : which.record.tasks())
     if (task.has_healthy() && !task.healthy())
       return "unhealthy (" + task.failure_cause() + ")";
