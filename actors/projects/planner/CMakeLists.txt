@@ -3,7 +3,7 @@
 # The steps of a request: plain C++ around blocking calls.
 agora_library(actors/projects_planner
   SOURCES bind_checks.cpp deployed_project.cpp event_writer.cpp image_choice.cpp
-          image_inspector.cpp job_images.cpp project_eraser.cpp
+          image_inspector.cpp job_images.cpp operated_services.cpp project_eraser.cpp
           project_release.cpp project_remover.cpp project_rules.cpp
           project_secrets.cpp project_steps.cpp release_client.cpp
           removal_steps.cpp settings_steps.cpp temporary_job.cpp up_checks.cpp

@@ -65,6 +65,8 @@ status deployed_project::load() {
     return info.error();
   listing = std::move(*top);
   facts = std::move(*known);
+  for (const auto& secret : expected_secrets)
+    facts.secrets.emplace(role(), secret);
   present = std::move(*its_jobs);
   present.insert(present.end(), listing.objects.begin(), listing.objects.end());
   index.clear();

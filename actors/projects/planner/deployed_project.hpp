@@ -34,6 +34,12 @@ struct deployed_project {
   /// Fills in the members from `listing` on.
   status load();
 
+  /// Plans take it for present: an operator makes it before the release.
+  void expect_secret(const std::string& secret) {
+    expected_secrets.insert(secret);
+    facts.secrets.emplace(role(), secret);
+  }
+
   const site_object* find(const std::string& kind, const std::string& id) const;
 
   /// Whether `up` has made this object of `present`.
@@ -95,6 +101,7 @@ struct deployed_project {
   size_t step_bytes = 0;
   event_writer events;
   request_traces traces;
+  std::set<std::string> expected_secrets;
   /// The cluster has just started, and this step's plan lacks an agent.
   bool awaits_agent = false;
   /// The apps that may run only in the role of volumes, which they get if their

@@ -28,10 +28,8 @@ std::string first_secret_in(const json_value& fields,
 std::string objection_to_removal(const site_object& object,
                                  const project_scope& project) {
   const auto& owner = object.fields["labels"][owner_label].text();
-  if (owner == "agora-postgres" && project.contains(object.id))
-    return object.kind != "app" ? ""
-                                : "it is a database; `agora-postgres delete "
-                                    + object.id + "` removes it first";
+  if (owner == postgres_operator_name && project.contains(object.id))
+    return object.kind != "app" ? "" : deletion_by_owner(owner, object.id);
   auto secret = first_secret_in(object.fields, project);
   return secret.empty()
            ? ""
@@ -58,7 +56,8 @@ status project_eraser::check_unused() const {
   std::vector<std::string> errors;
   for (const auto& object : project_.present)
     if (auto why = objection_to_removal(object, scope());
-        !project_.owns(object) && !why.empty())
+        !project_.owns(object) && !remover_.operated.has(object.id)
+        && !why.empty())
       errors.push_back(object.name() + ": " + why);
   return project_.events.check(errors);
 }

@@ -154,6 +154,8 @@ result<site_plan> project_remover::show_plan() const {
     add("job", id);
   for (const auto& id : deleted)
     add("volume", id);
+  for (const auto& id : operated.deleted)
+    add("app", id);
   for (const auto& [kind, id] : also_listed)
     add(kind, id);
   auto& shown = project.show(*plan);

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/projects/planner/deployed_project.hpp"
+#include "actors/projects/planner/operated_services.hpp"
 #include "actors/projects/site/volume_objects.hpp"
 
 namespace agora::compose {
@@ -31,6 +31,9 @@ struct project_remover {
   deployed_project& project;
   /// The project's own by its releases, though no service may have them now.
   std::set<std::string> released_volumes = {};
+  operated_removal operated{project, project.request.deletes_volumes()
+                                       || project.request.action()
+                                            == ProjectRequest::REMOVE};
   /// The kinds and ids of what the caller deletes afterwards.
   std::vector<std::pair<std::string, std::string>> also_listed = {};
   site_objects removals = {};

@@ -145,6 +145,24 @@ project_steps::look_at_deployment(const std::string& id, instant began,
            : go(then);
 }
 
+project_steps::step_result
+project_steps::await_operators(const std::function<result<std::string>()>& ask,
+                               const std::function<step_result(bool)>& then) {
+  auto awaited = ask();
+  if (!awaited)
+    return awaited.error();
+  if (awaited->empty())
+    return then(std::exchange(awaits_operators_since_, {}).has_value());
+  auto since = awaits_operators_since_.value_or(project.now);
+  awaits_operators_since_ = since;
+  if (project.now >= since + project.wait_timeout())
+    return fail(errc::timeout,
+                "after --wait-timeout, it still waits for " + *awaited);
+  project.events.tell_progress("waiting for " + *awaited);
+  return go(std::bind_front(&project_steps::await_operators, this, ask, then),
+            250ms);
+}
+
 bool project_steps::should_await_agent() {
   if (!project.awaits_agent)
     return false;

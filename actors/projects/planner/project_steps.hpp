@@ -64,6 +64,11 @@ protected:
   next_step await_deployment(const std::string& id, instant deadline,
                              step then);
 
+  /// Repeats `ask` until it names nothing that is awaited, or --wait-timeout is
+  /// over. `then` learns whether it has had to wait.
+  step_result await_operators(const std::function<result<std::string>()>& ask,
+                              const std::function<step_result(bool)>& then);
+
   static constexpr step_pause agent_pause{100};
 
   /// Whether to plan again after that pause, since the cluster has just
@@ -95,6 +100,7 @@ private:
   Stage stage_ = PLANNING;
   size_t told_traces_ = 0;
   std::optional<instant> awaits_agent_since_;
+  std::optional<instant> awaits_operators_since_;
   /// When the awaited deployment was first seen to have ended.
   std::optional<instant> deployed_at_;
 };

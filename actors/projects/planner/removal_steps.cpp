@@ -29,6 +29,8 @@ private:
                                       "its removal has stopped");
     remover_ = std::make_unique<project_remover>(project_remover{
       project, {confirmed.volumes().begin(), confirmed.volumes().end()}});
+    if (auto unanswered = remover_->operated.choose())
+      return unanswered;
     if (project.request.action() == ProjectRequest::REMOVE) {
       eraser_ = std::make_unique<project_eraser>(*remover_);
       auto refused = eraser_->choose();
@@ -68,11 +70,13 @@ private:
     Question question;
     auto& confirm = *question.mutable_confirm();
     const auto& volumes = remover_->deleted;
+    auto lost = remover_->operated.deleted;
+    lost.insert(lost.end(), volumes.begin(), volumes.end());
     if (eraser_)
       confirm.set_text("Remove all of this from " + project.group
                        + ", for good?");
-    else if (!volumes.empty())
-      confirm.set_text("Delete the data of " + join_words(volumes, ", ")
+    else if (!lost.empty())
+      confirm.set_text("Delete the data of " + join_words(lost, ", ")
                        + ", for good?");
     auto& removal = *confirm.mutable_removal();
     removal.set_released_at(release.latest_time());
@@ -120,11 +124,20 @@ private:
     if (!has_tasks && code_of(has_tasks.error()) != errc::timeout)
       return has_tasks.error();
     if (has_tasks && !*has_tasks)
-      return go(std::bind_front(&removal_steps::remove_data, this));
+      return go(std::bind_front(&removal_steps::stop_operated, this));
     if (project.now < deadline_)
       return next_step{look_pause};
     return fail(errc::timeout, "tasks of " + project.group
                                  + " still run after --wait-timeout");
+  }
+
+  /// Their clients have ended, so a database loses no request.
+  step_result stop_operated() {
+    return await_operators(
+      std::bind_front(&operated_removal::withdraw, &remover_->operated),
+      [this](bool /*has_waited*/) {
+        return remove_data();
+      });
   }
 
   step_result remove_data() {

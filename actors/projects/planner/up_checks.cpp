@@ -3,6 +3,7 @@
 #include "actors/projects/planner/up_checks.hpp"
 
 #include "runtime/base/words.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/resources/named_volumes.hpp"
 
 #include "agora/network/requests.pb.h"
@@ -13,8 +14,26 @@ namespace agora::compose {
 
 namespace {
 
+void drop_expected_variables(json_value& task,
+                             const std::set<std::string>& expected) {
+  auto variables = task["command"]["environment"]["variables"].items();
+  auto is_expected = [&](const json_value& variable) {
+    return std::ranges::any_of(
+      references_in(variable["secret"]["reference"]["name"].text()),
+      [&](const std::string& name) {
+        return expected.contains(name);
+      });
+  };
+  if (std::erase_if(variables, is_expected) > 0)
+    task.set("command",
+             task.take("command").set("environment",
+                                      json_object{{"variables", variables}}));
+}
+
 /// Leaves out new volumes, and the secrets, which the planner has checked.
-json_value without_planned_parts(json_value sample, const site_plan& plan) {
+json_value
+without_planned_parts(json_value sample, const site_plan& plan,
+                      const std::set<std::string>& expected_secrets) {
   auto volumes = sample["volumes"].items();
   for (const auto& edit : plan.of_masters)
     std::erase_if(volumes, [&](const json_value& id) {
@@ -22,6 +41,7 @@ json_value without_planned_parts(json_value sample, const site_plan& plan) {
     });
   auto tasks = sample["tasks"].items();
   for (auto& task : tasks) {
+    drop_expected_variables(task, expected_secrets);
     auto container = task.take("container");
     auto mounts = container["volumes"].items();
     std::erase_if(mounts, [](const json_value& mount) {
@@ -96,7 +116,8 @@ result<json_array> obstacles_of_part(deployed_project& project,
   for (const auto& sample : part["samples"].items()) {
     if (!changed.contains(sample["id"].text()))
       continue;
-    samples.push_back(without_planned_parts(sample, plan));
+    samples.push_back(
+      without_planned_parts(sample, plan, project.expected_secrets));
     if (std::ranges::count(sample["demand"]["needs"]["networks"].items(),
                            "cluster", &json_value::text)
         > 0)

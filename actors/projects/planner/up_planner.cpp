@@ -22,6 +22,8 @@ status up_planner::take(const Translation& sent) {
   defined_.clear();
   for (const auto& object : site.objects)
     defined_.emplace(object.kind, object.id);
+  for (const auto& service : site.operated)
+    project.expect_secret(service.id.substr(1) + "/password");
   return {};
 }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/planning/volumes/move_requests.hpp"
 #include "actors/projects/compose/translation/translation_codec.hpp"
+#include "actors/projects/planner/operated_services.hpp"
 #include "actors/projects/planner/project_rules.hpp"
 #include "actors/projects/planner/project_steps.hpp"
 #include "actors/projects/planner/up_checks.hpp"
@@ -74,6 +75,8 @@ private:
 
   /// Nothing is built or sent for a plan that cannot work.
   step_result check() {
+    if (auto refused = check_operated(project, planner_->site.operated))
+      return refused;
     auto plan = planner_->make_plan();
     auto failed
       = plan ? add_launch_obstacles(project, planner_->site.objects, *plan)
@@ -87,7 +90,7 @@ private:
       return refused;
     plan_ = std::move(*plan);
     if (project.request.dry_run() || planner_->choice.builds.empty())
-      return go(bound(&up_steps::send_secrets));
+      return go(bound(&up_steps::provide));
     enter(BUILDING);
     Question question;
     *question.mutable_jobs() = project.open_jobs();
@@ -100,7 +103,23 @@ private:
     // A build may take long enough for the cluster to change.
     if (!failed && answer.is_new())
       failed = project.load();
-    return failed ? failed : send_secrets();
+    return failed ? failed : provide();
+  }
+
+  /// A database is ready before a migration or a service can ask for it.
+  step_result provide() {
+    if (planner_->site.operated.empty() || project.request.dry_run())
+      return send_secrets();
+    if (auto outdated = release.check_newest())
+      return outdated;
+    return await_operators(
+      [this] {
+        return provide_operated(project, planner_->site.operated);
+      },
+      [this](bool has_waited) {
+        auto failed = has_waited ? project.load() : status{};
+        return failed ? failed : send_secrets();
+      });
   }
 
   step_result send_secrets() {

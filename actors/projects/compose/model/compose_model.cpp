@@ -5,6 +5,7 @@
 #include "actors/projects/compose/model/file_loader.hpp"
 #include "actors/projects/compose/model/interpolation.hpp"
 #include "actors/projects/compose/model/project_rules.hpp"
+#include "actors/projects/compose/model/service_names.hpp"
 #include "actors/projects/compose/model/typed_walks.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/utf8.hpp"
@@ -163,7 +164,8 @@ variable_uses uses_of_variables(const model& made, const model_options& options,
           && !shared.is_stored_secret(name))
         uses.replaced.insert(name);
     } else if (reads_default && !is_in_shell && made.environment.contains(name)
-               && name != "PWD" && name != "COMPOSE_PROJECT_NAME") {
+               && !shared.is_stored_secret(name) && name != "PWD"
+               && name != "COMPOSE_PROJECT_NAME") {
       uses.of_env_file.insert(name);
     }
   }
@@ -198,6 +200,25 @@ model_options replay_options(model_options options, const std::string& start,
   return options;
 }
 
+/// A database's URL is like a stored secret, and any value may have it. So
+/// files that have a database are read a second time.
+node load_with_urls(file_loader& loader, const std::vector<node>& files,
+                    variables& environment, const scope& in) {
+  auto& shared = in.shared;
+  shared.misses_url = false;
+  auto project = loader.load(files, in);
+  auto misses_url = std::exchange(shared.misses_url, {}).value_or(false);
+  for (const auto& [name, service] : project["services"].members)
+    if (auto variable = url_variable_of(name);
+        service["x-agora"].has("postgres") && !shared.stored.contains(variable))
+      environment[variable] = shared.database_urls[variable]
+        = database_url_of(name);
+  if (shared.database_urls.empty() && !misses_url)
+    return project;
+  loader.content_variables.clear();
+  return loader.load(files, in);
+}
+
 model build_model(const model_options& options, const std::string& start,
                   reading& shared) {
   model made;
@@ -230,7 +251,9 @@ model build_model(const model_options& options, const std::string& start,
         || (!options.environment.contains(key)
             && (env_files.empty() || !made.environment.contains(key))))
       made.environment[key] = std::move(value);
-  auto project = loader.load(files, in);
+  auto project = options.stored
+                   ? load_with_urls(loader, files, made.environment, in)
+                   : loader.load(files, in);
   complete(project, "project");
   project.take("version");
   project.ensure("name", node::string).text = name;

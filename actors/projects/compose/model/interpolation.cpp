@@ -74,6 +74,10 @@ std::string substitute(std::string_view body, const variable_chain& known,
     return interpolate(rest, known, shared, at, depth + 1);
   if (is_set)
     return *value;
+  if (shared.misses_url && name.ends_with("_URL") && !rest.starts_with('+')) {
+    shared.misses_url = true;
+    return {};
+  }
   if (skip(rest, "?"))
     throw refusal{at,
                   "the variable " + name + " needs a value"
@@ -182,7 +186,8 @@ void read_env_file(const node& path, variable_chain known, reading& shared,
     }
     taken.remove_suffix(text.size());
     if (shared.is_stored_secret(name)) {
-      into[name] = shared.stored.at(name);
+      into[name] = shared.stored.contains(name) ? shared.stored.at(name)
+                                                : shared.database_urls.at(name);
       shared.used.insert(name);
       kept.append(name).append("=\n");
     } else if (!taken.starts_with('#')) {

@@ -79,8 +79,9 @@ public:
   std::string dockerfile_in(const std::string& directory) const;
 
   bool is_stored_secret(const std::string& name) const {
-    return stored.contains(name)
-           && stored.at(name).starts_with(placeholder_start);
+    return database_urls.contains(name)
+           || (stored.contains(name)
+               && stored.at(name).starts_with(placeholder_start));
   }
 
   /// The first line of that file. It is valid as long as this object.
@@ -89,6 +90,11 @@ public:
   std::vector<std::string> warnings;
   /// The project's variables in the cluster, and the file that they go before.
   variables stored;
+  /// Those that the project's databases give, unless they are stored.
+  variables database_urls;
+  /// While set, a missing ${NAME_URL} is only noted here. The project's
+  /// databases are not known before its files have been read once.
+  std::optional<bool> misses_url;
   std::string default_env_file;
   bool may_lack_env_file = false;
   /// A Dockerfile alone stands for the project.

@@ -87,11 +87,13 @@ void add_defaults(node& service, reading& shared) {
 void add_stored_variables(variables& environment, const variables& before,
                           const variables& own, reading& shared) {
   for (const auto& [name, value] : environment)
-    if (!shared.stored.contains(name) && !own.contains(name)
+    if (!shared.stored.contains(name) && !shared.is_stored_secret(name)
+        && !own.contains(name)
         && (!before.contains(name) || before.at(name) != value))
       shared.given_of_env_file.insert(name);
-  for (const auto& [name, value] : shared.stored)
-    environment[name] = value;
+  for (const auto* given : {&shared.stored, &shared.database_urls})
+    for (const auto& [name, value] : *given)
+      environment[name] = value;
   shared.has_given_stored = true;
 }
 

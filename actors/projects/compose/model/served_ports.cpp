@@ -12,6 +12,9 @@ namespace agora::compose {
 namespace {
 
 bool names_port(const json_value& service) {
+  // An operator publishes no port of its services.
+  if (!service["x-agora"]["postgres"].is_null())
+    return false;
   return !service["ports"].items().empty() || !service["expose"].items().empty()
          || !service["x-agora"]["port"].is_null();
 }

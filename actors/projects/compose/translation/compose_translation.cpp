@@ -90,19 +90,20 @@ bool translation::needs_decision() const {
 }
 
 std::string group_of(const std::string& project_name) {
-  return "/" + translator::id_segment(project_name);
+  return "/" + id_segment(project_name);
 }
 
 translation translate(model project, const translation_options& options) {
   if (options.docker_rules)
     translator::turn_volumes_into_binds(project);
-  translator::project_draft all{project, options};
-  all.out.group = group_of(all["name"].text());
+  translation site;
+  site.group = group_of(project.project["name"].text());
+  translator::take_operated_services(project, options, site);
+  translator::project_draft all{project, options, std::move(site)};
   if (options.docker_rules)
     plan_binds(all);
   for (const auto& [name, source] : all["services"].members()) {
     translator::service_draft draft{all, name, source};
-    all.claim("id " + draft.id, name, draft.path_of(""));
     add_process(draft);
     add_scheduling(draft);
     add_network(draft);
@@ -119,6 +120,7 @@ translation translate(model project, const translation_options& options) {
                                project.place_of(draft.path_of("")), true});
   }
   report_other_keys(all);
+  translator::report_unused_databases(all.out);
   return std::move(all.out);
 }
 

@@ -95,6 +95,10 @@ struct translation {
   std::string group;
   /// Volumes, apps, jobs and rules, valid unless a finding needs a decision.
   site_objects objects;
+  /// The services that operators run. Each has its framework as its `kind`, and
+  /// the fields `keys`, `image` and `volumes`: the ids of those that it would
+  /// have as a plain service.
+  site_objects operated;
   /// The ids of the volumes that stand for binds.
   std::set<std::string> binds;
   /// By the id of such a volume.

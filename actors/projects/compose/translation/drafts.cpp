@@ -11,13 +11,6 @@
 
 namespace agora::compose::translator {
 
-std::string id_segment(std::string_view name) {
-  auto text = ascii_lower(name);
-  for (auto& c : text)
-    c = is_token({&c, 1}, "", 1) ? c : ' ';
-  return join_words(split_words(text), "-");
-}
-
 std::string scalar_text(const json_value& value) {
   return value.is<std::string>() ? value.text() : to_json(value);
 }
@@ -88,9 +81,7 @@ bool project_draft::claim(const std::string& what, const std::string& owner,
 }
 
 std::string project_draft::id_of_service(const std::string& name) const {
-  auto last = id_segment(name);
-  auto is_route = last == "restart" || last == "tasks" || last == "versions";
-  return out.group + "/" + last + (is_route ? "-service" : "");
+  return out.group + "/" + segment_of_service(name);
 }
 
 bool project_draft::is_job(const std::string& name) const {

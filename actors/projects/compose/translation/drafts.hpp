@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actors/projects/compose/model/service_names.hpp"
 #include "actors/projects/compose/translation/compose_translation.hpp"
 
 namespace agora::compose::translator {
@@ -103,9 +104,6 @@ struct service_draft {
   void refuse(std::string_view path, std::string reason, std::string remedy);
 };
 
-/// The letters and digits of `name` in lower case, with `-` for the rest.
-std::string id_segment(std::string_view name);
-
 /// The source of a mount, without a last slash.
 std::string source_of(const json_value& mount);
 
@@ -132,6 +130,13 @@ void turn_volumes_into_binds(model& source);
 
 /// Fills in `project.binds` and the uploads.
 void plan_binds(project_draft& project);
+
+/// Removes the services that an operator runs, and adds them to `site`.
+void take_operated_services(model& source, const translation_options& options,
+                            translation& site);
+
+/// Reports each database whose URL none of the finished `objects` has.
+void report_unused_databases(translation& site);
 
 /// Reports the keys that none of these functions honours.
 void report_other_keys(project_draft& project);

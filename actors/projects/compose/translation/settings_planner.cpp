@@ -163,7 +163,11 @@ status check_needs_no_files(const model& before, const model& after) {
     if (from.is_null() || to.is_null())
       return needs_files("which services there are");
     auto keys = split_words("build configs secrets volumes volumes_from");
-    if (!from["build"].is_null())
+    auto is_operated = !from["x-agora"]["postgres"].is_null()
+                       || !from["x-agora"]["operator"].is_null();
+    if (is_operated)
+      keys.emplace_back("x-agora");
+    if (is_operated || !from["build"].is_null())
       keys.emplace_back("image");
     for (const auto& key : keys)
       if (differs_as_json(from[key], to[key]))

@@ -5,6 +5,7 @@
 #include "actors/projects/compose/translation/drafts.hpp"
 #include "actors/projects/compose/translation/secret_variables.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/base/words.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -64,6 +65,17 @@ status check_objects(const Translation& sent, const std::string& group) {
     if (is_service)
       services.insert(object.id());
   }
+  constexpr int operated_limit = 20;
+  if (sent.operated_size() > operated_limit)
+    return fail(errc::too_large,
+                "operators run at most 20 services of a project");
+  // Both become parts of a path in the scheduler's API.
+  for (const auto& service : sent.operated())
+    if (!service.id().starts_with(group + "/")
+        || !is_token(service.id().substr(group.size() + 1), "-", id_bytes)
+        || !is_token(service.kind(), ".-", id_bytes))
+      return fail(errc::malformed_message,
+                  quoted_excerpt(service.id()) + " names no operator");
   for (const auto& build : sent.builds())
     if (!services.contains("/" + build.name()))
       return fail(errc::malformed_message,
@@ -152,6 +164,8 @@ Translation encode_translation(const model& source, translation& site) {
   add_builds_and_findings(source, site, sent);
   for (const auto& object : site.objects)
     *sent.add_objects() = encode_object(object);
+  for (const auto& service : site.operated)
+    *sent.add_operated() = encode_object(service);
   sent.mutable_binds()->Add(site.binds.begin(), site.binds.end());
   for (const auto& [volume, bind] : site.uploads) {
     auto& upload = (*sent.mutable_uploads())[volume];
@@ -200,6 +214,12 @@ result<translation> decode_translation(const Translation& sent,
     if (copied_bytes > copied_bytes_limit)
       return fail(errc::too_large, "the project has too many mounts");
     site.objects.push_back(std::move(*object));
+  }
+  for (const auto& encoded : sent.operated()) {
+    auto service = decode_object(encoded, tenant);
+    if (!service)
+      return service.error();
+    site.operated.push_back(std::move(*service));
   }
   site.binds = {sent.binds().begin(), sent.binds().end()};
   for (const auto& [volume, upload] : sent.uploads())

@@ -33,6 +33,9 @@ protected:
     write("compose.yaml", text + rest);
     model_options from;
     from.working_directory = scratch.file("code/my_shop");
+    from.stored = [](const std::string&) {
+      return variables{};
+    };
     auto project = read_model(from);
     if (!project)
       throw std::runtime_error{text_of(project.error())};
@@ -396,6 +399,34 @@ TEST_F(TranslationTest, AVolumeWithTheOptionsOfABindIsSentLikeOne) {
     "volumes: {v: {driver_opts: {type: none, o: bind, device: ./data}}}"));
   EXPECT_TRUE(site.uploads.contains("/my-shop/bind-data"));
   EXPECT_TRUE(says("host-gateway"));
+}
+
+TEST_F(TranslationTest, ADatabaseBecomesNoObjectAndGivesItsUrl) {
+  for (const std::string url :
+       {"${MY_DB_URL:-of-a-laptop}", "${MY_DB_URL:?}"}) {
+    ASSERT_TRUE(translates(
+      {{"my_db", "volumes: ['data:/d'], x-agora: {postgres: {instances: 1}}"},
+       {"web", "depends_on: [my_db], environment: {URL: '" + url + "'}"}},
+      "volumes: {data: {}}"));
+    ASSERT_EQ(site.objects.size(), 1U);
+    EXPECT_EQ(web("env.URL"), "postgresql://app:\uFDD0my-db/password\uFDD1"
+                              "@my-db:5432/app");
+    EXPECT_EQ(site.operated.at(0).id, "/my-shop/my-db");
+    EXPECT_FALSE(says("no service gets its URL"));
+  }
+}
+
+TEST_F(TranslationTest, WhatAnOperatorWouldIgnoreNeedsADecision) {
+  for (const auto& [keys, reason] : std::map<std::string, std::string>{
+         {"x-agora: {postgres: {}, instances: 3}", "its only key"},
+         {"x-agora: {postgres: yes}", "a map"},
+         {"x-agora: {operator: {size: 1}}", "the key framework"},
+         {"x-agora: {postgres: {}}, volumes: "
+          "['./a.sql:/docker-entrypoint-initdb.d/a.sql']",
+          "initdb"}}) {
+    EXPECT_FALSE(translates({{"db", keys}})) << keys;
+    EXPECT_TRUE(says(reason));
+  }
 }
 
 TEST_F(TranslationTest, LostDataIsTheFirstFinding) {
