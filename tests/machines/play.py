@@ -30,6 +30,8 @@ from network_case import cluster_network
 from pipeline_cases import backfill, python
 from postgres_case import (postgres, postgres_async, postgres_changes,
                            postgres_restored, start_idle)
+from postgres_project_case import postgres_project
+from postgres_replace_case import postgres_replace
 from postgres_years_case import postgres_upgrade, postgres_years
 from production import Production
 from project_upgrade_case import upgrade_project
@@ -65,6 +67,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           postgres: start_idle, postgres_changes: start_idle,
           postgres_async: start_idle, postgres_restored: start_idle,
           postgres_years: start_idle, postgres_upgrade: start_idle,
+          postgres_project: start_idle, postgres_replace: start_idle,
           upgrade_leader_last: start_previous_release,
           upgrade_project: start_previous_with_init,
           whole_story: start_with_init,

@@ -98,21 +98,22 @@ def add_repository(cluster):
 
 
 class Database:
-    def __init__(self, cluster, tenant="", path="/shop/db"):
+    def __init__(self, cluster, tenant="", path="/shop/db", token="admin"):
         self.cluster, self.tenant, self.path = cluster, tenant, path
+        self.token = token
 
-    def tool(self, *words):
-        return self.cluster.tool(*words, tenant=self.tenant,
-                                 program="agora-postgres")
+    def tool(self, *words, **options):
+        return self.cluster.tool(*words, tenant=self.tenant, token=self.token,
+                                 program="agora-postgres", **options)
 
-    def must(self, *words):
-        done = self.tool(*words)
+    def must(self, *words, **options):
+        done = self.tool(*words, **options)
         assert done.returncode == 0, f"{words}: {done.stdout} {done.stderr}"
         return done.stdout
 
     def create(self, *flags):
         self.must("create", self.path, f"--base-image={REGISTRY}/patroni",
-                  "--size=1GiB", "--mem=512", "--cpus=0.1", *flags)
+                  "--size=1GiB", "--mem=512", "--cpus=0.1", "--allow=/", *flags)
 
     def start_writers(self):
         self.sql("create table rows (name text primary key)")
@@ -162,6 +163,10 @@ class Database:
         return sorted((Row(name, int(timeline), float(began), float(ended))
                        for _, name, timeline, began, ended in lines),
                       key=lambda row: row.ended)
+
+    def lost_rows(self):
+        acknowledged = {row.name for row in self.acknowledged()}
+        return acknowledged - set(self.sql("table rows"))
 
     def violations(self):
         rows = self.acknowledged()

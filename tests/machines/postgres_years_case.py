@@ -13,6 +13,7 @@ import s3_server
 from host import REGISTRY, until
 from lifecycle_cases import PREVIOUS
 from postgres_case import await_write, measured, suffer
+from postgres_replace_case import await_step, kill_operator, replace
 from postgres_site import Database, add_repository, publish_old_base
 
 VOLUMES = "/var/lib/agora/agent/volumes"
@@ -57,14 +58,6 @@ def compare_with_official_image(database):
     assert database.client("PGSSLMODE=require createdb scratch && psql -Atd "
                            "scratch -c \"select '[1]'::vector\"") == "[1]\n"
     assert database.as_superuser(ENCRYPTED) == ["2"]
-
-
-def refuse_project_token(cluster):
-    (cluster.directory / "shop.token").write_text(cluster.agora(
-        "token", "create", "--level=operator", "--project=shop"))
-    done = cluster.tool("show", "/shop/db", token="shop",
-                        program="agora-postgres")
-    assert done.returncode == 1 and "may not" in done.stderr, done.stderr
 
 
 def run_large_query(database):
@@ -208,7 +201,6 @@ def postgres_years(cluster):
     """It archives to S3 through a bulk load, a full disk and a large query."""
     database = start_with_bucket(cluster)
     compare_with_official_image(database)
-    refuse_project_token(cluster)
     read_metrics(cluster, database)
     run_large_query(database)
     overwrite_passwords(database)
@@ -229,10 +221,13 @@ def create_old_database(cluster):
     add_repository(cluster)
     publish_old_base(cluster)
     install_operator(cluster, PREVIOUS)
+    # It runs the `agora` beside it, and only the present one builds here.
+    shutil.copy(cluster.programs.with_name(PREVIOUS) / "agora-postgres",
+                cluster.programs / "previous-postgres")
     done = cluster.tool(
         "create", "/shop/db", f"--base-image={REGISTRY}/patroni-15",
         "--size=1GiB", "--mem=512", "--cpus=0.1", "--backup=offsite",
-        program=f"../{PREVIOUS}/agora-postgres")
+        program="previous-postgres")
     assert done.returncode == 0, done.stderr
     database = Database(cluster)
     database.start_writers()
@@ -278,26 +273,33 @@ def rebuild_image(database):
     database.as_superuser(rename.format("pg_trgm", "ip4r"))
 
 
-def copy_to_new_version(cluster, database):
-    """As docs/reference/postgres.md says."""
-    cluster.agora("app", "destroy", "/shop/writer", "--wait")
-    Database(cluster, path="/shop/db2").create("--instances=2")
-    (cluster.directory / "shop.sql").write_text(
-        database.must("dump", "/shop/db"))
-    with open(cluster.directory / "shop.sql") as dump:
-        done = cluster.tool(
-            "psql", "/shop/db2", "--", "-U", "postgres", "-v",
-            "ON_ERROR_STOP=1", "-1", "-f", "-", program="agora-postgres",
-            stdin=dump)
-    assert done.returncode == 0, done.stderr
-    assert set(database.sql("table rows", "db2")) == set(
-        database.sql("table rows"))
-    assert database.sql("select similarity('ab', 'ab')", "db2") == ["1"]
+def upgrade_under_writes(cluster, database):
+    """The first attempt loses its operator amid the copy."""
+    words = ("upgrade", "/shop/db", "--to=17",
+             f"--base-image={REGISTRY}/patroni")
+    order = database.sql(ORDER)
+    database.sql("create table notes as select md5(n::text) as text from "
+                 "generate_series(1, 300000) n; "
+                 "create index on notes using gin (text gin_trgm_ops)")
+    database.must(*words, "--no-wait")
+    await_step(database, "copying")
+    kill_operator(cluster)
+    await_step(database, "failed")
+    await_write(database)
+    assert database.sql("show server_version")[0].startswith("15.")
+    replace(database, "an upgrade from 15 to 17", *words)
+    assert not database.lost_rows()
+    assert database.sql("show server_version")[0].startswith("17.")
+    assert database.sql(ORDER) == order
+    assert database.sql(
+        "select count(*) from notes where text % md5('7')") != ["0"]
+    replace(database, "its undo", "restore", "/shop/db", "--undo")
+    assert database.sql("show server_version")[0].startswith("15.")
 
 
 def postgres_upgrade(cluster):
-    """A database of the previous release gets TLS, and is copied to 17."""
+    """A database of the previous release gets TLS, and is upgraded to 17."""
     database = create_old_database(cluster)
     upgrade_operator(cluster, database)
     rebuild_image(database)
-    copy_to_new_version(cluster, database)
+    upgrade_under_writes(cluster, database)

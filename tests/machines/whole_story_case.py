@@ -306,10 +306,9 @@ def restore_site(cluster, shop):
     shop.revoke_lost_tokens()
     shop.agora("volume", "forget", "/store/queue")
     shop.agora("volume", "restore", "--all")
-    shop.postgres("restore", "/store/ledger", "--lost", "--as=/store/ledger2")
-    shop.postgres("delete", "/store/ledger")
+    shop.postgres("restore", "/store/ledger", "--lost")
     shop.agora("backup", "--to", "offsite")
-    shop.use_ledger("ledger2", 3)
+    shop.use_ledger("ledger", 3)
 
 
 def judge_restore(cluster, shop, saved_orders, wal):

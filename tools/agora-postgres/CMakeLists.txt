@@ -8,7 +8,8 @@ if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_SOURCE_DIR)
   find_package(agora 0.1 REQUIRED)
 endif()
 
-foreach(name Dockerfile install_packages change_check.py local_server.py
+foreach(name Dockerfile install_packages change_check.py data_loader.py
+             local_server.py
              member.py member_watcher.py repository.py wal_archive.py)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS image/${name})
   file(READ image/${name} text)
@@ -17,13 +18,17 @@ endforeach()
 configure_file(image_files.cpp.in image_files.cpp @ONLY)
 
 add_library(agora_postgres STATIC
-  database.cpp database_failover.cpp database_handler.cpp database_routes.cpp
-  database_view.cpp patroni_store.cpp)
+  arguments.cpp database.cpp database_definitions.cpp database_failover.cpp
+  database_handler.cpp database_routes.cpp database_table.cpp database_view.cpp
+  patroni_store.cpp project_handler.cpp project_keys.cpp replacement.cpp
+  replacement_table.cpp restore_planner.cpp)
 target_link_libraries(agora_postgres PUBLIC agora::framework)
-set_target_properties(agora_postgres PROPERTIES UNITY_BUILD ON)
+set_target_properties(agora_postgres PROPERTIES
+  UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 
 add_executable(agora-postgres
-  admin_tool.cpp arguments.cpp change_command.cpp main.cpp
+  admin_tool.cpp change_command.cpp client_commands.cpp main.cpp
+  own_commands.cpp replace_commands.cpp
   ${CMAKE_CURRENT_BINARY_DIR}/image_files.cpp)
 target_link_libraries(agora-postgres PRIVATE agora_postgres)
 set_target_properties(agora-postgres PROPERTIES UNITY_BUILD ON)

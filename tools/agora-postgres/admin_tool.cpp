@@ -2,14 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin_tool.hpp"
 
-#include <sys/mman.h>
 #include <sys/wait.h>
 
-#include <fcntl.h>
+#include "memory_file.hpp"
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <spawn.h>
+#include <thread>
 #include <unistd.h>
 
 namespace postgres {
@@ -25,20 +25,6 @@ fs::path own_directory() {
   std::error_code ignored;
   return fs::read_symlink("/proc/self/exe", ignored).parent_path();
 }
-
-/// Files in place of pipes, so that neither side can block the other.
-struct memory_file {
-  memory_file() = default;
-  memory_file(const memory_file&) = delete;
-  memory_file& operator=(const memory_file&) = delete;
-
-  ~memory_file() {
-    ::close(fd);
-  }
-
-  int fd = ::memfd_create("agora", MFD_CLOEXEC);
-  std::string path = "/proc/self/fd/" + std::to_string(fd);
-};
 
 } // namespace
 
@@ -60,20 +46,14 @@ status admin_tool::become(std::vector<std::string> words) const {
   return fail(errc::io_failed, "cannot run `agora`");
 }
 
-result<std::string> admin_tool::run(std::vector<std::string> words,
-                                    bool is_quiet,
-                                    const std::string& input) const {
+status admin_tool::run_with(std::vector<std::string> words, int input,
+                            int output, int errors) const {
   auto pointers = command_line(words);
-  const memory_file in;
-  const memory_file out;
-  std::ofstream{in.path} << input;
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
-  ::posix_spawn_file_actions_adddup2(&actions, in.fd, STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&actions, out.fd, STDOUT_FILENO);
-  if (is_quiet)
-    ::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
-                                       O_WRONLY, 0);
+  ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+  ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+  ::posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
   pid_t child = 0;
   auto error = ::posix_spawnp(&child, pointers[0], &actions, nullptr,
                               pointers.data(), environ);
@@ -81,13 +61,29 @@ result<std::string> admin_tool::run(std::vector<std::string> words,
   int how = 0;
   if (error != 0 || ::waitpid(child, &how, 0) < 0)
     return fail(errc::io_failed, "cannot run `agora`");
-  if (how != 0)
-    return fail(WEXITSTATUS(how) == 4   ? errc::not_found
-                : WEXITSTATUS(how) == 3 ? errc::unreachable
-                                        : errc::conflict,
-                "");
-  std::ifstream output{out.path};
-  return std::string{std::istreambuf_iterator<char>{output}, {}};
+  return how == 0 ? status{}
+                  : fail(WEXITSTATUS(how) == 4   ? errc::not_found
+                         : WEXITSTATUS(how) == 3 ? errc::unreachable
+                                                 : errc::conflict,
+                         "");
+}
+
+result<std::string> admin_tool::run(std::vector<std::string> words,
+                                    bool is_quiet,
+                                    const std::string& input) const {
+  const memory_file in;
+  const memory_file out;
+  const memory_file dropped;
+  std::ofstream{in.path} << input;
+  if (auto failed = run_with(std::move(words), in.fd, out.fd,
+                             is_quiet ? dropped.fd : STDERR_FILENO))
+    return failed;
+  return out.text();
+}
+
+status admin_tool::run_on_file(std::vector<std::string> words,
+                               int input) const {
+  return run_with(std::move(words), input, STDOUT_FILENO, STDERR_FILENO);
 }
 
 result<json_value> admin_tool::read(std::vector<std::string> words,
@@ -109,44 +105,20 @@ result<json_value> admin_tool::call(const std::string& method,
 }
 
 status admin_tool::start_operator() const {
-  if (auto known = call("GET", "/databases", {}, true);
-      known || code_of(known.error()) != errc::not_found)
+  auto known = call("GET", "/databases", {}, true);
+  if (known || code_of(known.error()) != errc::not_found)
     return {};
-  auto who = read({"whoami"});
-  if (!who)
-    return who.error();
-  if ((*who)["name"].text().empty())
-    return fail(errc::conflict, "databases need a cluster of `agorad init`");
   std::cerr << "agora-postgres: starting the operator\n";
-  // Members find its store by name, wherever it runs.
-  json_value framework = json_object{
-    {"id", "agora-postgres"},
-    // An agent that has its programs elsewhere takes the one beside them.
-    {"args", json_array{"/usr/bin/agora-postgres", "serve"}},
-    {"network", "cluster"},
-    {"container",
-     json_object{
-       {"portMappings",
-        json_array(1, json_object{{"containerPort", 8500}, {"hostPort", 0}})}}},
-    {"failover", json_object{{"reconnectTimeoutSeconds", 2}}}};
-  json_value env = json_object{};
-  auto role = tenant_.empty() ? (*who)["role"].text() : tenant_;
-  if (role.empty()) {
-    // A framework of the root has a role of its own, which may deploy no apps.
-    auto token
-      = run({"token", "create", "--level=operator", "--name=agora-postgres"});
-    if (token)
-      token = run({"secret", "set", "apps-token", "--role=agora-postgres"},
-                  false, token->substr(0, token->find('\n')));
-    if (!token)
-      return token.error();
-    env.set("AGORA_APPS_TOKEN", json_object{{"secret", "apps-token"}});
-  } else {
-    framework.set("role", role);
-  }
-  auto done = run({"framework", "deploy", "-", "--wait"}, false,
-                  to_json(framework.set("env", env)));
-  return done ? status{} : done.error();
+  if (auto started = run({"framework", "start", "agora-postgres"}); !started)
+    return started.error();
+  using clock = std::chrono::steady_clock;
+  for (auto deadline = clock::now() + std::chrono::minutes{2};
+       clock::now() < deadline;
+       std::this_thread::sleep_for(std::chrono::milliseconds{250}))
+    if (call("GET", "/databases", {}, true))
+      return {};
+  return fail(errc::unreachable, "the operator does not start; `agora explain "
+                                 "framework agora-postgres` says why");
 }
 
 result<std::string> admin_tool::build_image(const std::string& base,
@@ -157,7 +129,6 @@ result<std::string> admin_tool::build_image(const std::string& base,
     return fail(errc::io_failed, "cannot create " + folder);
   json_value build = json_object{{"context", "."}, {"no_cache", pulls}};
   build.set("args", json_object{{"BASE", base}, {"EXTENSIONS", extensions}});
-  // An app without instances names the image, so that the cluster keeps it.
   const json_object service{{"build", build},
                             {"deploy", json_object{{"replicas", 0}}},
                             {"restart", "always"}};
@@ -166,15 +137,20 @@ result<std::string> admin_tool::build_image(const std::string& base,
   std::ofstream{folder + "/.dockerignore"} << "compose.yaml\n";
   std::ofstream{folder + "/compose.yaml"}
     << to_json(json_object{{"services", json_object{{"member", service}}}});
-  std::vector<std::string> words{"up", "--wait",
-                                 "-p", "agora-postgres-image",
-                                 "-f", folder + "/compose.yaml"};
+  // Two builds at once must not take each other's image.
+  auto project
+    = "agora-postgres-"
+      + std::to_string(std::hash<std::string>{}(base + " " + extensions));
+  std::vector<std::string> words{"up",    "--wait", "-p",
+                                 project, "-f",     folder + "/compose.yaml"};
   if (pulls)
     words.emplace_back("--pull");
   auto built = run(std::move(words));
   fs::remove_all(folder);
-  auto app = built ? read({"app", "show", "/agora-postgres-image/member"})
-                   : built.error();
+  auto app
+    = built ? read({"app", "show", "/" + project + "/member"}) : built.error();
+  // The cluster keeps the image for an hour, and the database names it by then.
+  static_cast<void>(run({"project", "remove", project}, true));
   if (!app)
     return app.error();
   return (*app)["app"]["container"]["docker"]["image"].text();

@@ -23,6 +23,10 @@ public:
   [[nodiscard]] result<json_value> read(std::vector<std::string> words,
                                         bool is_quiet = false) const;
 
+  /// The same with a file as its input, and with this process's output.
+  [[nodiscard]] status run_on_file(std::vector<std::string> words,
+                                   int input) const;
+
   /// Replaces this process by `agora`, and returns only if that fails.
   [[nodiscard]] status become(std::vector<std::string> words) const;
 
@@ -32,7 +36,7 @@ public:
                                         const json_value& body = {},
                                         bool is_quiet = false) const;
 
-  /// Deploys the operator as a managed framework, unless it exists.
+  /// Starts the operator unless it runs, and waits until it answers.
   [[nodiscard]] status start_operator() const;
 
   /// Has the cluster build the members' image, and returns its name.
@@ -44,6 +48,9 @@ public:
 private:
   /// Adds the program and the tenant to `words`, into which the result points.
   std::vector<char*> command_line(std::vector<std::string>& words) const;
+
+  [[nodiscard]] status run_with(std::vector<std::string> words, int input,
+                                int output, int errors) const;
 
   std::string tenant_;
 };

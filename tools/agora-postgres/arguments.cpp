@@ -15,18 +15,23 @@ Usage: agora-postgres COMMAND [ID] [FLAGS]
 
   create ID     makes a database; the first one also starts the operator
   update ID     changes what its flags name, and keeps the rest
-  restore ID    makes the database --as ID2 from the archive of ID
   list          shows all databases
   show ID       shows its members, their lag and its backups
   psql ID       runs psql on its primary, as app; psql's flags follow --
   dump ID       prints what pg_dump does; its flags follow --
+  import ID [FILE]  replaces its data by a dump of pg_dump
   backup ID     makes a backup now
+  backups ID    lists its backups, and the times that a restore reaches
+  restore ID    returns its data to an earlier time, or copies it --as ID2
+  upgrade ID    copies its data into the major version --to N
+  cancel ID     ends a restore, an import or an upgrade; the old data stays
   switchover ID makes a replica the primary
+  rotate ID     gives app a new password, and restarts all that use it
   delete ID     stops it; its archive stays, and its volumes until they are purged
   undelete ID   starts it again on those volumes
   serve         is the operator itself; see `serve --help`
 
-Flags of create, update and restore:
+Flags of create, update, upgrade and restore --as:
   --instances N          members, each on another machine (3)
   --size SIZE            of each member's volume; it can only grow (10GiB)
   --mem SIZE, --cpus N   of each member (1GiB, 0.5)
@@ -34,22 +39,26 @@ Flags of create, update and restore:
   --keep-days N          how far back a restore reaches at least (14)
   --set NAME=VALUE       a setting of PostgreSQL; --unset NAME removes it
   --extensions A,B       all that it has, such as vector,postgis,pg_trgm
+  --allow PATH,PATH      who may connect, as in an app's `allow` (its group)
   --replication MODE     synchronous, or asynchronous, which can lose commits
   --replace-after TIME   until a dead member is replaced, as 90s, 10m or 2h (10m)
   --rebuild              builds the image anew, with Debian's newest fixes
   --base-image IMAGE     builds it on this one (debian:trixie-slim)
   --replace              reuses the id of a deleted database, and forgets that one
   --no-wait              returns before the database is ready
-Flags of restore, whose other defaults are the source's:
-  --as ID2               the new database
+Flags of restore:
   --at TIME              '10m ago', '14:03:20', 'yesterday 03:00' or
                          '2027-01-04 14:03:20'; local, or with Z
   --lost                 takes what is archived of a database without a primary
+  --undo                 takes the last restore, import, upgrade or undo back
+  --as ID2               makes a second database, with the source's defaults
+Flags of import:
+  --replace              also if the database has tables
 Other flags:
   --tenant PATH, --json
-  --yes                  deletes without asking, as it does without a terminal
+  --yes                  does not ask before it deletes or restores, as in a script
 
-It runs `agora`, and so uses your login and the AGORA_* variables.
+It runs `agora`, and so uses your login, or variables such as AGORA_TOKEN_FILE.
 )";
 
 namespace {
@@ -127,10 +136,15 @@ status read_option(const std::string& flag, const std::string& value,
     return put("replaceAfterSeconds", amount_of(flag, value, time_units()));
   if (flag == "--at")
     return put("at", time_of(value, now));
+  if (flag == "--to") {
+    auto version = amount_of(flag, value, plain);
+    into.version = version ? *version : 0;
+    return version ? status{} : version.error();
+  }
   if (flag == "--backup" || flag == "--replication" || flag == "--as")
     into.body.set(flag.substr(2), value);
-  else if (flag == "--extensions")
-    into.body.set("extensions",
+  else if (flag == "--extensions" || flag == "--allow")
+    into.body.set(flag.substr(2),
                   std::regex_replace(value, std::regex{","}, " "));
   else if (flag == "--set" && equals != std::string::npos)
     into.body.set("settings", settings.set(value.substr(0, equals),
@@ -146,27 +160,43 @@ status read_option(const std::string& flag, const std::string& value,
   return {};
 }
 
+bool is_among(const std::string& verb, const char* verbs) {
+  return std::ranges::count(words_in(verbs), verb) > 0;
+}
+
+bool has_foreign_flag(const arguments& given) {
+  const auto& verb = given.verb;
+  auto keys = given.body;
+  auto is_copy = !keys.take("as").is_null();
+  auto has_time = !keys.take("at").is_null();
+  has_time = !keys.take("lost").is_null() || has_time;
+  auto takes_keys = is_among(verb, "create update upgrade") || is_copy;
+  return (!takes_keys
+          && (!keys.members().empty() || given.rebuilds
+              || !given.base_image.empty()))
+         || (verb != "restore" && (is_copy || has_time || given.undoes))
+         || (given.undoes && (is_copy || has_time))
+         || (verb != "upgrade" && given.version != 0)
+         || (!is_among(verb, "psql dump") && !given.passed_on.empty());
+}
+
 status check_verb(const arguments& given) {
   const auto& verb = given.verb;
-  auto changes = verb == "create" || verb == "update" || verb == "restore";
-  auto passes_on = verb == "psql" || verb == "dump";
-  const std::set<std::string> others{"list",     "show",   "delete",
-                                     "undelete", "backup", "switchover"};
-  if (!changes && !passes_on && !others.contains(verb))
+  if (!is_among(verb,
+                "create update list show psql dump import backup backups "
+                "restore upgrade cancel switchover rotate delete undelete"))
     return bad_flag("there is no command '" + verb + "'; see --help");
   if ((verb == "list") != given.id.empty())
     return bad_flag(
       verb
       + (given.id.empty() ? " needs an id, such as /shop/db" : " takes no id"));
-  if ((!changes
-       && (!given.body.members().empty() || given.rebuilds
-           || !given.base_image.empty()))
-      || (!passes_on && !given.passed_on.empty())
-      || (verb != "restore"
-          && !(given.body["at"].is_null() && given.body["as"].is_null())))
+  if (has_foreign_flag(given))
     return bad_flag("a flag does not apply to " + verb + "; see --help");
-  if (verb == "restore" && given.body["as"].is_null())
-    return bad_flag("a restore makes a new database; name it with --as");
+  if (verb == "restore" && given.body.members().empty() && !given.undoes)
+    return bad_flag("restore needs --at, --lost, --undo or --as");
+  if (verb == "upgrade" && given.version == 0)
+    return bad_flag("upgrade needs the new major version, as in --to "
+                    + std::to_string(default_version));
   return verb == "list" ? status{} : check_id(given.id);
 }
 
@@ -180,7 +210,8 @@ result<arguments> read_arguments(std::vector<std::string> words, moment now) {
     {"--help", &given.wants_help},  {"-h", &given.wants_help},
     {"--json", &given.wants_json},  {"--no-wait", &is_detached},
     {"--rebuild", &given.rebuilds}, {"--replace", &given.replaces},
-    {"--yes", &given.is_sure},      {"--lost", &is_lost}};
+    {"--yes", &given.is_sure},      {"--lost", &is_lost},
+    {"--undo", &given.undoes}};
   if (auto end = std::ranges::find(words, "--"); end != words.end()) {
     given.passed_on.assign(end + 1, words.end());
     words.erase(end, words.end());
@@ -194,12 +225,14 @@ result<arguments> read_arguments(std::vector<std::string> words, moment now) {
     else if (word.starts_with('-') && equals != std::string::npos)
       bad = read_option(word.substr(0, equals), word.substr(equals + 1), now,
                         given);
-    else if (word.starts_with('-'))
+    else if (word.starts_with('-') && word != "-")
       bad = read_option(word, ++i < words.size() ? words[i] : "", now, given);
     else if (given.verb.empty())
       given.verb = word;
     else if (given.id.empty())
       given.id = (word.starts_with('/') ? "" : "/") + word;
+    else if (given.verb == "import" && given.file.empty())
+      given.file = word;
     else
       bad = bad_flag("'" + word + "' is one word too many");
     if (bad)

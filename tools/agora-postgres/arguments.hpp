@@ -14,6 +14,10 @@ struct arguments {
   std::string id;
   std::string tenant;
   std::string base_image;
+  /// The dump of an import; empty for standard input.
+  std::string file;
+  /// The major version of an upgrade.
+  double version = 0;
   /// What follows "--", for psql or pg_dump.
   std::vector<std::string> passed_on;
   /// The body of the request, as far as flags give it.
@@ -24,6 +28,9 @@ struct arguments {
   bool rebuilds = false;
   bool replaces = false;
   bool is_sure = false;
+  bool undoes = false;
+  /// No flag: the token is only for one project.
+  bool is_of_project = false;
 };
 
 /// @param now For a time of day without a date.

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "change_command.hpp"
 
+#include "client_commands.hpp"
 #include <map>
 #include <set>
-#include <sstream>
 
 namespace postgres {
 
@@ -52,14 +52,25 @@ result<json_value> check_flags(const admin_tool& agora, const arguments& given,
   if (given.verb == "restore")
     trial.take("lost");
   if (given.verb == "create")
-    trial.set("image", "unbuilt").set("version", 17);
-  auto wanted = patched(before, trial);
+    trial.set("image", "unbuilt").set("version", default_version);
+  auto upgrades = given.verb == "upgrade";
+  if (upgrades && given.version != default_version && given.base_image.empty())
+    return fail(errc::conflict,
+                "--to: Debian's packages have PostgreSQL "
+                  + std::to_string(default_version)
+                  + "; for another version, give a --base-image that has it");
+  if (upgrades)
+    trial.set("version", given.version);
+  auto wanted = patched(before, trial, upgrades);
   if (!wanted)
     return wanted.error();
   for (const auto& [name, value] : trial["settings"].members())
     if (value.is_null() && before["settings"][name].is_null())
       return fail(errc::conflict, "--unset: " + name + " is not set");
-  if (given.verb != "update" && agora.run({"app", "show", id}, true))
+  auto is_new = given.verb != "update" && !upgrades;
+  if (auto bad = is_new ? check_new_id(id) : status{})
+    return bad;
+  if (is_new && agora.run({"app", "show", id}, true))
     return fail(errc::conflict, id + " exists already");
   auto resizes = !trial["instances"].is_null() || !trial["mem"].is_null()
                  || !trial["cpus"].is_null();
@@ -69,19 +80,11 @@ result<json_value> check_flags(const admin_tool& agora, const arguments& given,
   return wanted;
 }
 
-json_array words_of(const std::string& text) {
-  json_array words;
-  std::istringstream stream{text};
-  for (std::string word; stream >> word;)
-    words.emplace_back(word);
-  return words;
-}
-
 /// Those of all its databases. It takes only psql, which every image has.
 result<json_array> installed_extensions(const admin_tool& agora,
                                         const json_value& db) {
   constexpr const char* script = R"(
-    export PGHOST=/tmp PGUSER=postgres
+    export PGHOST=/tmp PGUSER=postgres PGOPTIONS='-c search_path=pg_catalog'
     names=$("$0" -XAtc 'select datname from pg_database
                         where datallowconn and datconnlimit <> -2') || exit
     printf '%s\n' "$names" | while IFS= read -r name; do
@@ -91,21 +94,20 @@ result<json_array> installed_extensions(const admin_tool& agora,
   // A new image may be just what a database without a primary needs.
   if (!task)
     return json_array{};
-  auto listed = agora.run(
-    {"exec", *task, "--", "sh", "-c", script, programs_of(db) + "psql"});
+  auto listed = agora.run({"exec", *task, "--", "sh", "-c", script,
+                           programs_of(db["wanted"]) + "psql"});
   if (!listed)
     return fail(errc::conflict,
                 "the primary does not say which extensions a new image needs; "
                 "nothing was changed");
-  std::set<std::string> names;
-  for (const auto& word : words_of(*listed))
-    names.insert(word.text());
-  return to_json_array(names);
+  auto names = words_in(*listed);
+  return to_json_array(std::set(names.begin(), names.end()));
 }
 
 /// Release 0.24 has not stored the base, and its default had PostgreSQL 15.
 std::string base_of(const arguments& given, const json_value& before) {
   return !given.base_image.empty()          ? given.base_image
+         : given.verb == "upgrade"          ? "debian:trixie-slim"
          : !before["base"].is_null()        ? before["base"].text()
          : before["version"].number() == 15 ? "debian:bookworm-slim"
                                             : "debian:trixie-slim";
@@ -138,15 +140,18 @@ result<json_value> checked_body(const admin_tool& agora, const arguments& given,
                                 const json_value& db, json_value wanted) {
   const auto& before = db["wanted"];
   auto body = given.body;
-  auto builds = db.is_null() || given.rebuilds || !given.base_image.empty()
+  auto upgrades = given.verb == "upgrade";
+  auto builds = db.is_null() || upgrades || given.rebuilds
+                || !given.base_image.empty()
                 || wanted["extensions"].text() != before["extensions"].text();
   json_value questions
     = json_object{{"isNew", db.is_null()},
                   {"locale", before["locale"]},
+                  {"mem", wanted["mem"]},
                   // An outage of the repository must not hold up other changes.
                   {"triesRepository", builds || !body["backup"].is_null()}};
   // A lost source cannot be asked, and a restore leaves its source alone.
-  if (builds && given.verb == "update") {
+  if (builds && (given.verb == "update" || upgrades)) {
     auto installed = installed_extensions(agora, db);
     if (!installed)
       return installed.error();
@@ -159,12 +164,16 @@ result<json_value> checked_body(const admin_tool& agora, const arguments& given,
     if (!image)
       return image.error();
     body.set("image", *image).set("base", base);
-    questions.set("extensions", words_of(extensions));
+    questions.set("extensions", to_json_array(words_in(extensions)));
     wanted.set("image", *image);
   }
   auto facts = check_in_container(agora, wanted, questions);
   if (!facts)
     return facts;
+  if (upgrades && (*facts)["version"].number() != given.version)
+    return fail(errc::conflict, "the new image has PostgreSQL "
+                                  + to_json((*facts)["version"])
+                                  + "; nothing was changed");
   for (const auto& [key, value] : facts->members())
     body.set(key, value);
   return body;
@@ -182,17 +191,6 @@ status check_operator(const admin_tool& agora) {
 
 } // namespace
 
-result<std::string> primary_task(const json_value& db) {
-  for (const auto& member : db["members"].items())
-    if (member["role"].text() == "primary" && !member["task"].text().empty())
-      return member["task"].text();
-  return fail(errc::conflict, db["id"].text() + " has no primary");
-}
-
-std::string programs_of(const json_value& db) {
-  return "/usr/lib/postgresql/" + to_json(db["wanted"]["version"]) + "/bin/";
-}
-
 result<json_value> change(const admin_tool& agora, const arguments& given) {
   if (auto refusal = check_operator(agora))
     return refusal;
@@ -203,8 +201,8 @@ result<json_value> change(const admin_tool& agora, const arguments& given) {
   if (auto failed = body ? agora.start_operator() : body.error())
     return failed;
   auto path = given.id + (given.replaces ? "?replace=true" : "");
-  return given.verb == "restore"
-           ? agora.call("POST", "/restore" + path, *body)
+  return given.verb == "restore" || given.verb == "upgrade"
+           ? agora.call("POST", "/" + given.verb + path, *body)
            : agora.call(is_new ? "PUT" : "PATCH", "/databases" + path, *body);
 }
 

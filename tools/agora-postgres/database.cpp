@@ -6,16 +6,13 @@
 #include <array>
 #include <cmath>
 #include <ctime>
+#include <iterator>
 #include <regex>
+#include <sstream>
 
 namespace postgres {
 
 namespace {
-
-/// Patroni takes these only from its store, because all members must agree.
-constexpr std::array shared_settings{
-  "max_connections", "max_locks_per_transaction", "max_prepared_transactions",
-  "max_worker_processes"};
 
 bool has_form(const std::string& text, const char* pattern) {
   return text.size() <= 1000 && std::regex_match(text, std::regex{pattern});
@@ -61,6 +58,7 @@ status check_key(const std::string& key, const json_value& value) {
     {"replaceAfterSeconds", {10, 1e8}}};
   static const std::map<std::string, const char*> forms{
     {"image", "[!-~]+"},
+    {"allow", "[!-~]+( [!-~]+){0,49}"},
     {"base", "[!-#%-~]+"},
     {"extensions", "([a-z][a-z0-9_-]*( [a-z][a-z0-9_-]*)*)?"},
     {"locale", "en_US[.]utf8"},
@@ -85,17 +83,21 @@ status check_key(const std::string& key, const json_value& value) {
            : bad_request(key + " must match " + forms.at(key));
 }
 
-status check_change(const json_value& before, const json_value& after) {
+status check_change(const json_value& before, const json_value& after,
+                    bool upgrades) {
   if (after["image"].is_null() || after["version"].is_null())
     return bad_request("a database needs an image, and its major version");
   if (before.is_null())
     return {};
-  if (before["version"].number() != after["version"].number())
+  auto rise = after["version"].number() - before["version"].number();
+  if (upgrades && rise <= 0)
+    return bad_request("it has PostgreSQL " + to_json(before["version"])
+                       + ", and an upgrade needs a later version");
+  if (!upgrades && rise != 0)
     return bad_request(
       "PostgreSQL " + to_json(after["version"]) + " cannot open the data of "
       + to_json(before["version"])
-      + ". Create a new database, and copy the data with `agora-postgres dump` "
-        "and `agora-postgres psql`");
+      + (rise > 0 ? "; `agora-postgres upgrade` copies it" : ""));
   if (after["size"].number() < before["size"].number())
     return bad_request("a volume cannot shrink");
   if (!before["backup"].text().empty()
@@ -103,53 +105,6 @@ status check_change(const json_value& before, const json_value& after) {
     return bad_request(
       "a database keeps its repository, which has its history");
   return {};
-}
-
-std::string mib_text(double mib, const char* unit) {
-  return to_json(std::floor(mib)) + unit;
-}
-
-/// What the app and the trial both have.
-json_value container_of(const database& db, json_value env) {
-  env.set("SCOPE", db.scope);
-  json_value task
-    = json_object{{"image", db.wanted["image"]}, {"user", "nobody"}};
-  if (db.has_backup())
-    env.set(
-      "REPOSITORY",
-      json_object{{"secret", "repositories/" + db.wanted["backup"].text()}});
-  if (!db.wanted["region"].is_null())
-    env.set("S3_REGION", db.wanted["region"]);
-  // Parallel queries share their hash tables there.
-  auto shared_mib
-    = std::max(256.0, db.has_watchers() ? db.wanted["mem"].number() / 2 : 0);
-  // Otherwise every process would get SIGTERM, and replication would end before
-  // Patroni has handed over.
-  const json_array parameters{
-    json_object{{"key", "stop-signal"}, {"value", "SIGTERM"}},
-    json_object{{"key", "shm-size"}, {"value", mib_text(shared_mib, "m")}}};
-  json_value container
-    = json_object{{"docker", json_object{{"parameters", parameters}}}};
-  if (const auto& path = db.wanted["directory"]; !path.text().empty())
-    container.set("volumes",
-                  json_array(1, json_object{{"hostPath", path},
-                                            {"containerPath", "/repository"},
-                                            {"mode", "RW"}}));
-  task.set("container", std::move(container));
-  return task.set("env", std::move(env));
-}
-
-/// "db.shop" for /shop/db.
-std::string network_name(const std::string& id) {
-  auto slash = id.rfind('/');
-  return id.substr(slash + 1)
-         + (slash == 0 ? "" : "." + network_name(id.substr(0, slash)));
-}
-
-json_value check_of(const char* path) {
-  return json_object{{"protocol", "HTTP"},  {"port", 8008},
-                     {"path", path},        {"intervalSeconds", 0.5},
-                     {"timeoutSeconds", 2}, {"delaySeconds", 0}};
 }
 
 } // namespace
@@ -163,8 +118,6 @@ std::string time_text(moment when) {
 }
 
 status check_id(const std::string& id) {
-  if (id.ends_with("-trial"))
-    return bad_request("an id that ends in -trial is that of a trial restore");
   return id.size() <= 100
              && has_form(id, "(/[a-z0-9]([a-z0-9-]{0,55}[a-z0-9])?)+")
            ? status{}
@@ -172,7 +125,31 @@ status check_id(const std::string& id) {
                          "letters, digits and '-'");
 }
 
-result<json_value> patched(const json_value& before, const json_value& change) {
+status check_new_id(const std::string& id) {
+  for (const std::string end : {"-trial", next_place, undo_place})
+    if (id.ends_with(end))
+      return bad_request("a database needs the id that ends in " + end
+                         + " for itself");
+  return check_id(id);
+}
+
+std::string network_name(const std::string& id) {
+  auto slash = id.rfind('/');
+  return id.substr(slash + 1)
+         + (slash == 0 ? "" : "." + network_name(id.substr(0, slash)));
+}
+
+std::string parent_group_of(const std::string& id) {
+  return id.substr(0, std::max<size_t>(id.rfind('/'), 1));
+}
+
+std::vector<std::string> words_in(const std::string& text) {
+  std::istringstream stream{text};
+  return {std::istream_iterator<std::string>{stream}, {}};
+}
+
+result<json_value> patched(const json_value& before, const json_value& change,
+                           bool upgrades) {
   constexpr size_t settings_limit = 50;
   if (!change.is<json_object>())
     return bad_request("the body must be a JSON object");
@@ -208,7 +185,7 @@ result<json_value> patched(const json_value& before, const json_value& change) {
       settings.set(name, value);
   if (settings.members().size() > settings_limit)
     return bad_request("a database has up to 50 settings");
-  if (auto bad = check_change(before, after))
+  if (auto bad = check_change(before, after, upgrades))
     return bad;
   return after.set("settings", settings);
 }
@@ -230,7 +207,20 @@ std::string database::encode() const {
                              {"generation", static_cast<double>(generation)},
                              {"awaitsElection", awaits_election},
                              {"backupAskedAt", backup_asked_at},
-                             {"stale", to_json_array(stale)}});
+                             {"stale", to_json_array(stale)},
+                             {"place", place},
+                             {"movesFrom", moves_from},
+                             {"stopped", is_stopped},
+                             {"frozen", is_frozen},
+                             {"awaitsLock", awaits_lock},
+                             {"servesSince", serves_since},
+                             {"earlier", earlier},
+                             {"hidesSecrets", hides_secrets},
+                             {"ofProject", is_of_project},
+                             {"awaitsReady", awaits_ready},
+                             {"replaceable", is_replaceable},
+                             {"restarts", restarts},
+                             {"firstScope", first_scope}});
 }
 
 result<database> database::decode(const std::string& text) {
@@ -258,112 +248,27 @@ result<database> database::decode(const std::string& text) {
     std::max<uint64_t>(std::llround(stored["generation"].number()), 1),
     stored["awaitsElection"].is_true(),
     stored["backupAskedAt"].number(),
-    std::move(stale)};
+    std::move(stale),
+    stored["place"].text(),
+    stored["movesFrom"].text(),
+    stored["stopped"].is_true(),
+    stored["frozen"].is_true(),
+    stored["awaitsLock"].is_true(),
+    stored["servesSince"].number(),
+    stored["earlier"].items(),
+    stored["hidesSecrets"].is_true(),
+    stored["ofProject"].is_true(),
+    stored["awaitsReady"].is_true(),
+    stored["replaceable"].is_true(),
+    stored["restarts"].number(),
+    stored["firstScope"].text()};
 }
 
 std::string database::secret(const std::string& kind) const {
   // The operator can check only a secret that it has generated itself.
-  return id.substr(1) + "/" + kind
-         + (kind == "store" ? scope.substr(scope.rfind('-')) : "");
-}
-
-json_value database::app() const {
-  auto size = wanted["size"].number();
-  json_value settings = json_object{
-    {"shared_buffers", mib_text(wanted["mem"].number() / 4, "MB")},
-    {"min_wal_size", "32MB"}};
-  if (has_backup())
-    settings.set("archive_mode", "on")
-      .set("archive_timeout", "60")
-      .set("archive_command", "pgbackrest archive-push %p");
-  for (const auto& [name, value] : wanted["settings"].members())
-    settings.set(name, value);
-  json_value env
-    = json_object{{"NAME", network_name(id)}, {"SETTINGS", to_json(settings)}};
-  for (auto [name, kind] : {std::pair{"APP_PASSWORD", "password"},
-                            {"SUPERUSER_PASSWORD", "superuser"},
-                            {"REPLICATION_PASSWORD", "replication"},
-                            {"STORE_PASSWORD", "store"}})
-    env.set(name, json_object{{"secret", secret(kind)}});
-  if (!origin.is_null())
-    env.set("RESTORE_SCOPE", origin["scope"]);
-  if (!origin["at"].is_null())
-    env.set("RESTORE_AT", to_json(origin["at"]));
-  if (origin["mayEnd"].is_true())
-    env.set("RESTORE_MAY_END", "true");
-  if (!wanted["extensions"].text().empty())
-    env.set("EXTENSIONS", wanted["extensions"]);
-  return container_of(*this, env)
-    .set("id", id)
-    .set("args", json_array{"agora-member", "run"})
-    .set("numbered", true)
-    .set("instances", instances)
-    .set("cpus", wanted["cpus"])
-    .set("mem", wanted["mem"])
-    .set("volumes", json_object{{"/data", mib_text(size, "MiB")}})
-    .set("network", "cluster")
-    .set("constraints", json_array(1, json_array{"hostname", "UNIQUE"}))
-    .set("primary", check_of("/primary"))
-    // Patroni restarts PostgreSQL itself, and a clone may take hours.
-    .set("healthChecks", json_array(1, check_of("/health")
-                                         .set("intervalSeconds", 2)
-                                         .set("maxConsecutiveFailures", 0)))
-    // A new replica must have become synchronous before the next member stops.
-    .set("minReadySeconds", 8)
-    .set("taskKillGracePeriodSeconds", 120);
-}
-
-json_value database::trial_job() const {
-  // Its files in the repository belong to the members' role, which outside of a
-  // tenant is not that of jobs.
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable.
-  const auto* tenant = std::getenv("MARATHON_APP_TENANT");
-  // Each other value of BACKUP makes it run once more.
-  return container_of(*this, json_object{{"BACKUP", time_text(trial_of)}})
-    .set("id", trial_id())
-    .set("args", json_array{"agora-member", "try"})
-    .set("role", tenant != nullptr && *tenant != '\0' ? tenant : "services")
-    .set("once", true)
-    .set("cpus", 0.1)
-    .set("mem", 512)
-    .set("disk", wanted["size"]);
-}
-
-json_value database::patroni_config(bool limits_candidates) const {
-  // WAL must not fill the volume. Patroni drops an absent member's slot, so a
-  // reboot needs some that is kept without one. These change without a restart.
-  auto eighth = wanted["size"].number() / 8;
-  json_value parameters = json_object{
-    {"max_wal_size", mib_text(std::min(eighth, 4096.0), "MB")},
-    {"max_slot_wal_keep_size", mib_text(2 * eighth, "MB")},
-    // Commits wait this long for a replica that only the primary has lost.
-    {"wal_sender_timeout", "15s"},
-    {"wal_keep_size", mib_text(eighth, "MB")}};
-  for (const auto* name : shared_settings)
-    if (const auto& value = wanted["settings"][name]; !value.is_null())
-      parameters.set(name, value);
-  return json_object{
-    // A primary gives up before its lock expires: loop + 2 * retry <= ttl.
-    {"ttl", lock_seconds},
-    {"loop_wait", 2},
-    {"retry_timeout", 7},
-    // Without the store, a primary goes on while it reaches all members.
-    {"failsafe_mode", true},
-    {"synchronous_mode", is_synchronous()},
-    {"synchronous_mode_strict", is_strict},
-    // Patroni counts WAL that nobody has committed, so in a bulk load every
-    // replica would lag too much. But where any member may take over, only this
-    // keeps one that is far behind from doing so.
-    {"maximum_lag_on_failover",
-     is_synchronous() && limits_candidates ? 1e15 : 1024.0 * 1024},
-    {"primary_start_timeout", 30},
-    {"max_timelines_history", 20},
-    {"postgresql",
-     json_object{{"use_pg_rewind", true},
-                 // The archive could supply the WAL that a rewind lacks, but
-                 // then each promotion would wait for the repository.
-                 {"remove_data_directory_on_rewind_failure", true},
-                 {"parameters", parameters}}}};
+  const auto& first = first_scope.empty() ? scope : first_scope;
+  return (hides_secrets && kind != "password" ? "_postgres" + id : id.substr(1))
+         + "/" + kind + (kind == "store" ? first.substr(first.rfind('-')) : "");
 }
 
 } // namespace postgres

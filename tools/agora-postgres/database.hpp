@@ -4,6 +4,7 @@
 
 #include "actors/frameworks/durable/scheduler.hpp"
 
+#include <array>
 #include <set>
 
 namespace postgres {
@@ -23,9 +24,18 @@ std::string time_text(moment when);
 
 /// What an image of this release reports as its `edition`. An image of 0.24 has
 /// none, and keeps its app's definition, so that its members do not restart.
-constexpr int current_edition = 2;
+constexpr int current_edition = 3;
 
-/// What the operator stores of a database, and the definitions that follow.
+/// The major version of a new database.
+constexpr int default_version = 17;
+
+/// What follows a database's id in those of its other apps: of the members that
+/// are about to take its place, and of the former ones.
+inline constexpr const char* next_place = "-next";
+inline constexpr const char* undo_place = "-undo";
+
+/// What the operator stores of one set of a database's members, and the
+/// definitions that follow. A replacement gives a database a second set.
 struct database {
   std::string id;
   /// Names its keys in the store and its archive. A later database with the
@@ -61,6 +71,34 @@ struct database {
   /// Asynchronous replicas that had long stopped streaming when the primary was
   /// last seen. They must not take over.
   std::set<std::string> stale = {};
+  /// Empty for the members that clients reach; or next_place or undo_place.
+  std::string place = {};
+  /// The app whose volumes are still on their way to this one.
+  std::string moves_from = {};
+  /// Its app has no instances: after `down`, around a move, and for an undo.
+  bool is_stopped = false;
+  /// No member gets the lock, so that none takes writes during a copy.
+  bool is_frozen = false;
+  /// No member has had the lock since the members were last started.
+  bool awaits_lock = false;
+  /// Since when these members have served; 0 for a database's first ones.
+  moment serves_since = 0;
+  /// The sets that have served before, oldest first, for restores to their
+  /// times. Each has `scope`, `since`, `wanted` and `archive`.
+  json_array earlier = {};
+  /// Only the app's password lies among the secrets of its group. A project's
+  /// token reads those, and a superuser reads the repository's keys.
+  bool hides_secrets = false;
+  /// A project's files define it, so `down` stops it.
+  bool is_of_project = false;
+  /// `up` waits, since it has created, changed or started it.
+  bool awaits_ready = false;
+  /// Its project has deleted it, so the next `up` makes a new one.
+  bool is_replaceable = false;
+  /// Each further one restarts the members.
+  double restarts = 0;
+  /// That of the database's first members, if these have replaced them.
+  std::string first_scope = {};
 
   [[nodiscard]] std::string encode() const;
   static result<database> decode(const std::string& text);
@@ -75,7 +113,11 @@ struct database {
 
   /// Its members run image/member_watcher.py.
   [[nodiscard]] bool has_watchers() const {
-    return wanted["edition"].number() >= current_edition;
+    return wanted["edition"].number() >= 2;
+  }
+
+  [[nodiscard]] std::string app_id() const {
+    return id + place;
   }
 
   /// Of "password", "superuser", "replication" and "store".
@@ -92,13 +134,37 @@ struct database {
   [[nodiscard]] json_value patroni_config(bool limits_candidates) const;
 };
 
+/// Patroni takes these only from its store, because all members must agree.
+inline constexpr std::array shared_settings{
+  "max_connections", "max_locks_per_transaction", "max_prepared_transactions",
+  "max_worker_processes"};
+
 /// How long a primary's lock lasts after each renewal.
 constexpr int lock_seconds = 16;
 
 status check_id(const std::string& id);
 
+/// Also refuses the ids that a database needs for its other apps and its job.
+status check_new_id(const std::string& id);
+
+/// "db.shop" for /shop/db.
+std::string network_name(const std::string& id);
+
+/// "/shop" for /shop/db, and "/" for /db.
+std::string parent_group_of(const std::string& id);
+
+/// The folder of PostgreSQL's programs in the members, with a last '/'.
+inline std::string programs_of(const json_value& wanted) {
+  return "/usr/lib/postgresql/" + to_json(wanted["version"]) + "/bin/";
+}
+
+/// The words of a key such as `extensions`.
+std::vector<std::string> words_in(const std::string& text);
+
 /// `before` with the keys of `change`. A null setting is removed.
 /// @param before Null for a new database.
-result<json_value> patched(const json_value& before, const json_value& change);
+/// @param upgrades The version must rise, where otherwise it must stay.
+result<json_value> patched(const json_value& before, const json_value& change,
+                           bool upgrades = false);
 
 } // namespace postgres

@@ -7,7 +7,8 @@
 namespace postgres {
 
 bool database_handler::may_take_lock(const std::string& member) const {
-  if (!db.is_synchronous() && db.stale.contains(member))
+  if (db.is_stopped || db.is_frozen
+      || (!db.is_synchronous() && db.stale.contains(member)))
     return false;
   auto own = store.json_of("members/" + member);
   double running = 0;
@@ -24,6 +25,16 @@ bool database_handler::may_take_lock(const std::string& member) const {
   return !db.awaits_election
          || (!is_outdated
              && (is_primary || running >= db.wanted["instances"].number()));
+}
+
+response database_handler::take_lock(const request& asked) {
+  if (!may_take_lock(asked.body))
+    return json_response(200, false);
+  auto answer = store.put("leader", asked);
+  // It may take writes from now on, so no replacement may discard it.
+  db.awaits_lock = db.awaits_lock && store.value_of("leader").empty();
+  save();
+  return answer;
 }
 
 void database_handler::review_stale() {

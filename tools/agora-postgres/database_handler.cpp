@@ -27,11 +27,11 @@ std::string last_error_of(const result<command_result>& outcome) {
 
 void database_handler::save() {
   if (auto text = db.encode(); text != stored_)
-    require(cluster_.store("databases" + db.id, stored_ = text));
+    require(cluster_.store(stored_key(), stored_ = text));
 }
 
 owned_report database_handler::app() const {
-  return cluster_.find_owned(db.id).value_or(owned_report{db.id});
+  return cluster_.find_owned(db.app_id()).value_or(owned_report{db.app_id()});
 }
 
 std::optional<instance_report>
@@ -90,6 +90,8 @@ void database_handler::review() {
   }
   if (db.is_deleted || db.awaits_source)
     return save();
+  if (db.is_stopped)
+    return review_stopped();
   if (db.has_watchers()) {
     review_lock();
     review_disk();
@@ -115,7 +117,8 @@ void database_handler::review() {
   if (!db.has_begun && std::cmp_equal(stopped, db.instances))
     store.cancel_initialization();
   review_count();
-  review_trial();
+  if (db.place.empty())
+    review_trial();
   // Patroni 3 leaves this key empty until a replica has caught up.
   auto limits_candidates = !store.json_of("sync")["leader"].text().empty();
   if (auto config = to_json(db.patroni_config(limits_candidates));
@@ -126,8 +129,55 @@ void database_handler::review() {
   // While an earlier app of this id is being deleted, the next review repeats
   // it.
   static_cast<void>(cluster_.own_app(db.app()));
-  cluster_.annotate(db.id, {lines_of(view()["members"].items()), problem()});
+  db.awaits_ready = db.awaits_ready && !is_ready();
+  cluster_.annotate(db.app_id(),
+                    {lines_of(view()["members"].items()), problem()});
   save();
+}
+
+void database_handler::review_stopped() {
+  // The other keys have the members' former names, which others have by now.
+  if (!db.moves_from.empty() && !cluster_.find_owned(db.moves_from)) {
+    store.clear({"initialize", "config", "history", "sync", "status"});
+    db.moves_from.clear();
+  }
+  static_cast<void>(cluster_.own_app(db.app()));
+  cluster_.annotate(db.app_id(), {lines_of({}), ""});
+  save();
+}
+
+void database_handler::set_stopped(bool stops) {
+  if (std::exchange(db.is_stopped, stops) == stops)
+    return;
+  db.is_frozen = false;
+  db.awaits_lock = !stops;
+  // No key says which of these replicas had all commits when they stopped.
+  db.awaits_election |= !stops && !db.is_synchronous();
+  seen_at_ = watched_at_ = ask_at_ = watch_at_ = 0;
+  idle_since_.clear();
+  streamed_at_.clear();
+  backup_task_.clear();
+  report_failure_.clear();
+}
+
+status database_handler::move_to(const std::string& place) {
+  auto moved = db;
+  moved.place = place;
+  moved.is_stopped = true;
+  if (auto refusal = cluster_.move_app(db.app_id(), moved.app()))
+    return refusal;
+  require(cluster_.erase(stored_key()));
+  set_stopped(true);
+  db.moves_from = db.app_id();
+  db.place = place;
+  save();
+  return {};
+}
+
+void database_handler::discard() {
+  require(cluster_.disown(db.app_id()));
+  require(cluster_.erase(stored_key()));
+  store.clear();
 }
 
 void database_handler::ask_primary(const instance_report& leader) {
@@ -192,9 +242,10 @@ void database_handler::review_members() {
   for (const auto& one : instances)
     if (!is_cloning && idle.contains(one.key)
         && now - idle[one.key] >= db.wanted["replaceAfterSeconds"].number()) {
-      require(cluster_.record("member_replaced", db.id + ": " + member_of(one)
-                                                   + " on " + one.host));
-      require(cluster_.replace_instance(db.id, one));
+      require(cluster_.record("member_replaced", db.app_id() + ": "
+                                                   + member_of(one) + " on "
+                                                   + one.host));
+      require(cluster_.replace_instance(db.app_id(), one));
       // The others wait for as long again, so they go one at a time.
       return idle_since_.clear();
     }
@@ -211,6 +262,7 @@ void database_handler::run_on(
       auto report
         = parse_json(outcome && outcome->exit_code == 0 ? outcome->output : "");
       if (report) {
+        self->backups_ = report->take("backups");
         // A new primary has not archived yet.
         auto last = std::max((*report)["archivedAt"].number(),
                              self->db.archive["archivedAt"].number());
@@ -220,6 +272,20 @@ void database_handler::run_on(
     });
   if (refusal)
     done(text_of(refusal));
+}
+
+void database_handler::run_on_primary(
+  instance_command what, const std::function<void(result<std::string>)>& done) {
+  auto take = [done](const result<command_result>& outcome) {
+    if (outcome && outcome->exit_code == 0)
+      done(outcome->output);
+    else
+      done(fail(errc::io_failed, last_error_of(outcome)));
+  };
+  auto leader = primary();
+  if (auto refusal = leader ? cluster_.run(*leader, std::move(what), take)
+                            : fail(errc::conflict, "they have no primary"))
+    done(refusal);
 }
 
 void database_handler::flush_archive(std::chrono::seconds timeout,
@@ -264,8 +330,14 @@ void database_handler::review_archive(const instance_report& leader) {
         if (task != backup_task_)
           return;
         backup_task_.clear();
-        backup_failure_ = failure;
-        backup_at_ = now_of(cluster_) + (failure.empty() ? 0 : 60);
+        // A planned change of the primary also ends a backup, once.
+        auto is_repeated
+          = std::exchange(failed_task_, failure.empty() ? "" : task) == task;
+        backup_failure_ = is_repeated ? failure : "";
+        backup_at_ = now_of(cluster_)
+                     + (failure.empty() ? 0
+                        : is_repeated   ? 60
+                                        : 10);
         if (!failure.empty())
           return;
         db.saved_timeline = timeline;

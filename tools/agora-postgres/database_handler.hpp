@@ -11,10 +11,10 @@ inline std::string member_of(const instance_report& instance) {
   return "member" + std::to_string(instance.number.value_or(0));
 }
 
-/// Looks after one database. Patroni decides who is the primary, and pgBackRest
-/// what a backup holds; this only says when to scale, replace, hand over and
-/// back up. database_view.cpp has what it shows to users, and
-/// database_failover.cpp what it adds to Patroni's elections.
+/// Looks after one set of a database's members. Patroni decides who is the
+/// primary, and pgBackRest what a backup holds; this only says when to scale,
+/// replace, hand over and back up. database_view.cpp has what it shows to
+/// users, and database_failover.cpp what it adds to Patroni's elections.
 class database_handler : public std::enable_shared_from_this<database_handler> {
 public:
   database_handler(context& cluster, database record)
@@ -32,6 +32,19 @@ public:
   /// that has worked or not.
   void flush_archive(std::chrono::seconds timeout,
                      const std::function<void()>& done);
+
+  /// Stops the members, or starts them again on their volumes.
+  void set_stopped(bool stops);
+
+  /// Stops the members, and gives their volumes to the app of that place.
+  [[nodiscard]] status move_to(const std::string& place);
+
+  /// Deletes the app and the record. The agents retain the data.
+  void discard();
+
+  /// Runs a command in the primary. `done` gets its output, or why it failed.
+  void run_on_primary(instance_command what,
+                      const std::function<void(result<std::string>)>& done);
 
   /// Stops it, once the archive has its last commits.
   void remove();
@@ -51,30 +64,44 @@ public:
   /// Why it needs attention; empty if it does not.
   [[nodiscard]] std::string problem() const;
 
+  /// A write commits, all replicas stream, and the archive is current.
+  [[nodiscard]] bool is_ready() const;
+
+  /// Why a write would fail; empty if it would not.
+  [[nodiscard]] std::string write_problem() const;
+
+  [[nodiscard]] owned_report app() const;
+
   /// The instance that holds Patroni's lock, and runs.
   [[nodiscard]] std::optional<instance_report> primary() const;
 
-  /// After a restore of the cluster, no key says which replica has all commits.
-  /// So a replica gets the lock only once it can compare itself with all
-  /// others. A stale asynchronous replica never gets it.
-  [[nodiscard]] bool may_take_lock(const std::string& member) const;
+  /// Answers a member's PUT of the key `leader`.
+  response take_lock(const request& asked);
 
   database db;
   patroni_store store;
   /// A restore has asked its source to flush.
   bool has_asked_source = false;
+  /// A sentence on the replacement that is running, for `explain`.
+  std::string replacement_line;
 
 private:
-  [[nodiscard]] owned_report app() const;
+  [[nodiscard]] std::string stored_key() const {
+    return "databases" + db.app_id();
+  }
+
   [[nodiscard]] std::optional<instance_report>
   instance_of(const std::string& member) const;
+  /// After a restore of the cluster, no key says which replica has all commits.
+  /// So a replica gets the lock only once it can compare itself with all
+  /// others. A stale asynchronous replica never gets it.
+  [[nodiscard]] bool may_take_lock(const std::string& member) const;
   /// The primary has answered lately.
   [[nodiscard]] bool sees_primary() const;
   /// What the watcher of the lock's holder has said lately, or null.
   [[nodiscard]] json_value watched() const;
   /// The replica that Patroni would promote.
   [[nodiscard]] std::optional<instance_report> successor() const;
-  [[nodiscard]] std::string write_problem() const;
   [[nodiscard]] std::string archive_problem() const;
   [[nodiscard]] json_value member_view(const instance_report& instance) const;
   [[nodiscard]] bool is_synchronous(const std::string& member) const;
@@ -88,6 +115,7 @@ private:
   void ask_watcher(const instance_report& member, const std::string& path,
                    const std::function<void(const json_value&)>& done);
   void hand_over();
+  void review_stopped();
   void review_lock();
   void review_disk();
   void review_stale();
@@ -119,8 +147,12 @@ private:
   std::map<std::string, moment> idle_since_;
   moment report_at_ = 0;
   moment backup_at_ = 0;
+  /// As the repository has last listed them. Too many to be stored.
+  json_value backups_;
   /// The task in which a backup runs.
   std::string backup_task_;
+  /// The task in which the last one failed.
+  std::string failed_task_;
   std::string backup_failure_;
   std::string report_failure_;
 };

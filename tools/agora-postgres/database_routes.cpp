@@ -2,29 +2,34 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "database_routes.hpp"
 
-#include "database_handler.hpp"
+#include "restore_planner.hpp"
 
 namespace postgres {
 
 namespace {
 
-using handler_ptr = std::shared_ptr<database_handler>;
-
 /// The API, and the clock of all databases.
 class postgres_operator : public scheduler {
 public:
-  explicit postgres_operator(context& cluster) : cluster_(cluster) {
+  postgres_operator(context& cluster, command_starter start)
+    : cluster_(cluster),
+      projects_(cluster, table_, replacements_, std::move(start)) {
     // nop
   }
 
   std::vector<route> routes() override {
     auto on_database = [this](auto handler) {
       return [this, handler](const request& asked) {
-        auto found = all_.find("/" + asked.captures[0]);
-        return found != all_.end()
-                 ? std::invoke(handler, this, *found->second, asked)
-                 : error_response(404,
-                                  "There is no database /" + asked.captures[0]);
+        auto id = "/" + asked.captures[0];
+        auto members = table_.find(id);
+        return members ? std::invoke(handler, this, *members, asked)
+                       : error_response(404, "There is no database " + id);
+      };
+    };
+    auto when_idle = [&](auto handler) {
+      return [this, serve = on_database(handler)](const request& asked) {
+        auto busy = replacements_.check_idle("/" + asked.captures[0]);
+        return busy ? error_response(409, text_of(busy)) : serve(asked);
       };
     };
     using self = postgres_operator;
@@ -32,16 +37,33 @@ public:
       {"GET", "/databases", "list_databases",
        std::bind_front(&self::list, this)},
       {"GET", "/databases/+", "get_database", on_database(&self::show)},
-      {"PUT", "/databases/+", "create_database",
-       std::bind_front(&self::create, this)},
-      {"PATCH", "/databases/+", "change_database", on_database(&self::change)},
-      {"DELETE", "/databases/+", "delete_database", on_database(&self::remove)},
-      {"POST", "/undelete/+", "undelete_database",
-       on_database(&self::undelete)},
-      {"POST", "/backup/+", "back_up_database", on_database(&self::back_up)},
+      {"POST", "/backup/+", "back_up_database", when_idle(&self::back_up)},
       {"POST", "/switchover/+", "switch_database_over",
-       on_database(&self::switch_over)},
-      {"POST", "/restore/+", "restore_database", on_database(&self::restore)}};
+       when_idle(&self::switch_over)},
+      {"POST", "/restart/+", "restart_database", when_idle(&self::restart)},
+      {"POST", "/restore/+", "restore_database", when_idle(&self::restore)},
+      {"POST", "/undo/+", "undo_replacement", on_database(&self::undo)},
+      {"POST", "/import/+", "import_database",
+       on_database(&self::begin_import)},
+      {"POST", "/loaded/+", "finish_import", on_database(&self::end_import)},
+      {"POST", "/cancel/+", "cancel_replacement", on_database(&self::cancel)},
+      {"DELETE", "/databases/+", "delete_database",
+       std::bind_front(&self::remove, this)},
+      {"PUT", "/provide/+", "provide_database",
+       std::bind_front(&project_handler::provide, &projects_)},
+      {"DELETE", "/provide/+", "withdraw_database",
+       std::bind_front(&project_handler::withdraw, &projects_)}};
+    for (auto& shared : all)
+      shared.is_for_projects = true;
+    // With an image or a setting, a project could read the repository's keys.
+    all.insert(
+      all.end(),
+      {{"PUT", "/databases/+", "create_database",
+        std::bind_front(&self::create, this)},
+       {"PATCH", "/databases/+", "change_database", when_idle(&self::change)},
+       {"POST", "/undelete/+", "undelete_database", when_idle(&self::undelete)},
+       {"POST", "/upgrade/+", "upgrade_database",
+        on_database(&self::upgrade)}});
     // After a 503, Patroni gives its lock up at once. After a 500 it asks
     // again.
     for (const std::string method : {"GET", "PUT", "DELETE"})
@@ -52,18 +74,8 @@ public:
   }
 
   status load(const std::string& key, const std::string& value) override {
-    if (key.starts_with("databases/")) {
-      auto record = database::decode(value);
-      if (record)
-        all_[record->id]
-          = std::make_shared<database_handler>(cluster_, *record);
-      return record ? status{} : record.error();
-    }
-    auto scope_end = key.find('/', sizeof("store"));
-    auto owner
-      = with_scope(key.substr(sizeof("store"), scope_end - sizeof("store")));
-    return owner ? owner->store.load(key.substr(scope_end + 1), value)
-                 : fail(errc::store_corrupt, "it belongs to no database");
+    return key.starts_with("replacements/") ? replacements_.load(value)
+                                            : table_.load(key, value);
   }
 
   void start() override {
@@ -71,48 +83,52 @@ public:
   }
 
   void wake() override {
+    using namespace std::chrono_literals;
     // It is not called while the masters are away.
     auto was_away
       = now_of(cluster_) - std::exchange(woke_at_, now_of(cluster_)) > 2.5;
-    for (const auto& [id, one] : all_) {
+    for (const auto& [scope, members] : table_.all()) {
       if (was_away)
-        one->store.grant_grace();
-      prepare_restore(one);
-      one->review();
+        members->store.grant_grace();
+      prepare_restore(members);
+      members->review();
     }
-    cluster_.wake_at(cluster_.now() + std::chrono::seconds{1});
+    replacements_.review();
+    projects_.review();
+    cluster_.wake_at(cluster_.now()
+                     + (replacements_.pauses_writes() ? 200ms : 1000ms));
   }
 
   void task_ended(const task_report&, task_outcome) override {
     // The members are instances of an app.
   }
 
-  std::vector<metric> metrics() const override {
+  [[nodiscard]] std::vector<metric> metrics() const override {
     std::vector<metric> all{
       {"agora_postgres_databases", "Databases that exist."},
       {"agora_postgres_problems", "Those that need attention."}};
-    for (const auto& [id, handler] : all_)
-      if (!handler->db.is_deleted) {
+    for (const auto& [id, members] : by_id())
+      if (!members->db.is_deleted) {
         all[0].value += 1;
-        all[1].value += handler->problem().empty() ? 0 : 1;
-        handler->add_metrics(all);
+        all[1].value += members->problem().empty() ? 0 : 1;
+        members->add_metrics(all);
       }
     return all;
   }
 
 private:
-  [[nodiscard]] handler_ptr with_scope(const std::string& scope) const {
-    for (const auto& [id, one] : all_)
-      if (one->db.scope == scope)
-        return one;
-    return nullptr;
+  [[nodiscard]] std::map<std::string, handler_ptr> by_id() const {
+    std::map<std::string, handler_ptr> databases;
+    for (const auto& [scope, members] : table_.all())
+      databases[members->db.id] = table_.find(members->db.id);
+    return databases;
   }
 
   response serve_store(const std::string& method, const request& asked) {
     auto header = asked.headers.find("x-consul-token");
     auto token = header != asked.headers.end() ? header->second : "";
     auto scope = token.substr(0, token.find(':'));
-    auto owner = with_scope(scope);
+    auto owner = table_.with_scope(scope);
     if (!owner
         || !cluster_.is_secret(owner->db.secret("store"),
                                token.substr(token.find(':') + 1)))
@@ -126,23 +142,24 @@ private:
     if (!(path + "/").starts_with(prefix))
       return error_response(403, "This is not the database's own key");
     auto key = path.substr(std::min(prefix.size(), path.size()));
-    if (method == "PUT" && key == "leader" && !owner->may_take_lock(asked.body))
-      return json_response(200, false);
+    if (method == "PUT" && key == "leader")
+      return owner->take_lock(asked);
     return method == "GET"   ? owner->store.get(key, asked)
            : method == "PUT" ? owner->store.put(key, asked)
                              : owner->store.erase(key, asked);
   }
 
-  response list(const request&) const {
+  [[nodiscard]] response list(const request& asked) const {
     json_array views;
-    for (const auto& [id, one] : all_)
-      views.push_back(one->view());
+    for (const auto& [id, members] : by_id())
+      if (id.starts_with(asked.project + "/"))
+        views.push_back(replacements_.view_of(*members));
     return json_response(
       200, json_object{{"databases", views}, {"edition", current_edition}});
   }
 
-  response show(database_handler& one, const request&) const {
-    return json_response(200, one.view());
+  response show(database_handler& members, const request&) const {
+    return json_response(200, replacements_.view_of(members));
   }
 
   response create(const request& asked) {
@@ -155,10 +172,10 @@ private:
 
   response add(database record, const request& asked) {
     constexpr size_t databases_limit = 1000;
-    if (auto bad = check_id(record.id))
+    if (auto bad = check_new_id(record.id))
       return error_response(400, text_of(bad));
-    if (auto found = all_.find(record.id); found != all_.end()) {
-      const auto& old = found->second->db;
+    if (auto deleted = table_.find(record.id)) {
+      const auto& old = deleted->db;
       if (!old.is_deleted)
         return error_response(409, old.id + " exists already");
       // The new members would be an upgrade of the old ones.
@@ -169,64 +186,86 @@ private:
           409, old.id
                  + " was deleted, but `undelete` and `restore` still know it; "
                    "--replace gives that up");
-      found->second->store.clear();
-    } else if (all_.size() >= databases_limit) {
+      table_.discard(deleted);
+    } else if (table_.all().size() >= databases_limit) {
       return error_response(409,
                             "There are 1,000 databases, with the deleted ones");
     }
-    record.scope = record.id.substr(1) + "-"
-                   + std::to_string(cluster_.now().time_since_epoch().count());
-    std::ranges::replace(record.scope, '/', '_');
-    auto& made = all_[record.id];
-    made = std::make_shared<database_handler>(cluster_, std::move(record));
-    return accepted(*made, "database_created");
+    record.hides_secrets = true;
+    if (record.wanted["allow"].is_null())
+      record.wanted.set("allow", parent_group_of(record.id));
+    return accepted(*table_.add(std::move(record)), "database_created");
   }
 
-  response accepted(database_handler& one, const char* event) {
-    require(cluster_.record(event, one.db.id));
-    one.review();
-    return json_response(202, one.view());
+  response accepted(database_handler& members, const char* event) {
+    require(cluster_.record(event, members.db.id));
+    members.review();
+    return json_response(202, replacements_.view_of(members));
   }
 
-  response change(database_handler& one, const request& asked) {
+  response answer(const status& refusal, database_handler& members,
+                  const char* event) {
+    return refusal ? error_response(409, text_of(refusal))
+                   : accepted(members, event);
+  }
+
+  response change(database_handler& members, const request& asked) {
     auto body = parse_json(asked.body);
-    auto wanted = body ? patched(one.db.wanted, *body) : body;
+    auto wanted = body ? patched(members.db.wanted, *body) : body;
     if (!wanted)
       return error_response(400, text_of(wanted.error()));
-    if (one.db.is_deleted)
-      return error_response(409, one.db.id + " is deleted");
-    one.db.wanted = *wanted;
-    return accepted(one, "database_changed");
+    if (members.db.is_deleted)
+      return error_response(409, members.db.id + " is deleted");
+    members.db.wanted = *wanted;
+    return accepted(members, "database_changed");
   }
 
-  response remove(database_handler& one, const request&) {
-    one.remove();
-    return accepted(one, "database_deleted");
+  /// Deletes a database, or with ID-undo only its former members.
+  response remove(const request& asked) {
+    auto id = "/" + asked.captures[0];
+    auto is_undo = !table_.find(id) && id.ends_with(undo_place);
+    if (is_undo)
+      id.erase(id.rfind(undo_place));
+    else if (!asked.project.empty())
+      return error_response(403, "A project's token deletes only an undo");
+    auto members = table_.find(id);
+    if (!members || (is_undo && !table_.at(id, undo_place)))
+      return error_response(404, "There is no database /" + asked.captures[0]);
+    if (auto busy = replacements_.check_idle(id))
+      return error_response(409, text_of(busy));
+    replacements_.forget(id);
+    if (!is_undo)
+      members->remove();
+    return accepted(*members, is_undo ? "undo_deleted" : "database_deleted");
   }
 
-  response back_up(database_handler& handler, const request&) {
-    if (!handler.db.has_backup())
-      return error_response(409, handler.db.id
+  response back_up(database_handler& members, const request&) {
+    if (!members.db.has_backup())
+      return error_response(409, members.db.id
                                    + " has no repository; give it one with "
                                      "`agora-postgres update --backup`");
-    if (handler.db.is_deleted || !handler.primary())
-      return error_response(409, handler.db.id + " has no primary");
-    handler.ask_for_backup();
-    return accepted(handler, "backup_requested");
+    if (members.db.is_deleted || !members.primary())
+      return error_response(409, members.db.id + " has no primary");
+    members.ask_for_backup();
+    return accepted(members, "backup_requested");
   }
 
-  response switch_over(database_handler& handler, const request&) {
-    auto refusal = handler.switch_over();
-    return refusal ? error_response(409, text_of(refusal))
-                   : accepted(handler, "switchover_requested");
+  response switch_over(database_handler& members, const request&) {
+    return answer(members.switch_over(), members, "switchover_requested");
+  }
+
+  response restart(database_handler& members, const request&) {
+    members.db.restarts += 1;
+    return accepted(members, "database_restarted");
   }
 
   /// Empty members would wait for ever, so the client has restored the app.
-  response undelete(database_handler& one, const request&) {
-    if (one.db.is_deleted && cluster_.find_owned(one.db.id))
-      return error_response(409, one.db.id + " is still being deleted");
-    one.db.is_deleted = false;
-    return accepted(one, "database_undeleted");
+  response undelete(database_handler& members, const request&) {
+    if (members.db.is_deleted && cluster_.find_owned(members.db.id))
+      return error_response(409, members.db.id + " is still being deleted");
+    members.db.is_deleted = members.db.is_replaceable = false;
+    members.set_stopped(false);
+    return accepted(members, "database_undeleted");
   }
 
   response restore(database_handler& source, const request& asked) {
@@ -235,63 +274,106 @@ private:
       return error_response(400, "The body must be a JSON object");
     auto id = body->take("as").text();
     auto at = body->take("at");
-    auto is_lost = body->take("lost").is_true() || source.db.is_deleted;
-    auto wanted = patched(source.db.wanted, *body);
-    if (!wanted || id == source.db.id)
-      return error_response(400, wanted ? "A restore needs a new id"
-                                        : text_of(wanted.error()));
-    auto first = source.db.archive["firstBackup"].number();
-    if (first == 0)
-      return error_response(409, source.db.id + " has no backup");
-    auto is_alive = !source.db.is_deleted && source.primary();
-    if (at.is_null() && !is_alive && !is_lost)
+    auto is_lost = body->take("lost").is_true();
+    if (id.empty() && (!body->members().empty() || (at.is_null() && !is_lost)))
       return error_response(
-        409,
-        source.db.id
-          + " has no primary now, so its archive may lack the last commits; "
-            "try again, or give --lost or --at");
-    // Without a target, a broken archive would silently give older rows.
-    if (at.is_null() && is_alive)
-      at = std::max(now_of(cluster_), first);
-    auto last = is_alive ? std::max(now_of(cluster_), first)
-                         : source.db.archive["archivedAt"].number();
-    if (!at.is_null() && !(at.number() >= first && at.number() <= last))
-      return error_response(409, "The archive of " + source.db.id
-                                   + " reaches from " + time_text(first)
-                                   + " to " + time_text(last));
-    return add({.id = id,
-                .wanted = *wanted,
-                .origin = json_object{{"scope", source.db.scope},
-                                      {"at", at},
-                                      {"mayEnd", !is_alive}},
-                .awaits_source = is_alive},
-               asked);
+        400, "A restore in place takes --at or --lost, and changes no key");
+    if (id.empty() && at.is_null() && source.primary())
+      return error_response(409, source.db.id
+                                   + " has a primary, so it is not "
+                                     "lost; give --at");
+    if (!id.empty() && !asked.project.empty())
+      return error_response(403, "A project's token restores only in place");
+    if (id == source.db.id)
+      return error_response(400, "A restore in place takes no --as");
+    auto members = plan_restore(source, at, is_lost, now_of(cluster_));
+    if (!members)
+      return error_response(409, text_of(members.error()));
+    if (id.empty())
+      return answer(replacements_.begin("restore", source.db, *members), source,
+                    "restore_requested");
+    // The copy of production's data for staging is staging's.
+    if (parent_group_of(id) != parent_group_of(source.db.id))
+      members->wanted.take("allow");
+    auto wanted = patched(members->wanted, *body);
+    if (!wanted)
+      return error_response(400, text_of(wanted.error()));
+    members->id = id;
+    members->wanted = std::move(*wanted);
+    return add(std::move(*members), asked);
   }
 
-  void prepare_restore(const handler_ptr& one) const {
-    if (!one->db.awaits_source || std::exchange(one->has_asked_source, true))
+  response undo(database_handler& members, const request&) {
+    return answer(replacements_.begin_undo(members.db), members,
+                  "undo_requested");
+  }
+
+  response begin_import(database_handler& members, const request&) {
+    const auto& db = members.db;
+    if (db.wanted["edition"].number() < current_edition)
+      return error_response(409, "Its image cannot load a dump; first run "
+                                 "`agora-postgres update "
+                                   + db.id + " --rebuild`");
+    return answer(
+      replacements_.begin("import", db, {.id = db.id, .wanted = db.wanted}),
+      members, "import_requested");
+  }
+
+  response end_import(database_handler& members, const request& asked) {
+    auto body = parse_json(asked.body);
+    auto* last = replacements_.of(members.db.id);
+    return answer(body && last != nullptr
+                    ? last->take_loaded((*body)["scope"].text())
+                    : fail(errc::conflict, "No import waits for its dump"),
+                  members, "import_loaded");
+  }
+
+  response upgrade(database_handler& members, const request& asked) {
+    const auto& db = members.db;
+    auto body = parse_json(asked.body);
+    auto wanted = body ? patched(db.wanted, *body, true) : body;
+    if (!wanted)
+      return error_response(400, text_of(wanted.error()));
+    return answer(
+      replacements_.begin("upgrade", db, {.id = db.id, .wanted = *wanted}),
+      members, "upgrade_requested");
+  }
+
+  response cancel(database_handler& members, const request&) {
+    auto* last = replacements_.of(members.db.id);
+    return answer(last != nullptr
+                    ? last->cancel("it was cancelled")
+                    : fail(errc::conflict, "No replacement is running"),
+                  members, "replacement_cancelled");
+  }
+
+  void prepare_restore(const handler_ptr& members) const {
+    if (!members->db.awaits_source
+        || std::exchange(members->has_asked_source, true))
       return;
-    auto go_on = [one] {
-      one->db.awaits_source = false;
+    auto go_on = [members] {
+      members->db.awaits_source = false;
     };
-    if (auto source = with_scope(one->db.origin["scope"].text()))
+    if (auto source = table_.with_scope(members->db.origin["scope"].text()))
       source->flush_archive(std::chrono::minutes{2}, go_on);
     else
       go_on();
   }
 
   context& cluster_;
-  std::map<std::string, handler_ptr> all_;
+  database_table table_{cluster_};
+  replacement_table replacements_{cluster_, table_};
+  project_handler projects_;
   moment woke_at_ = 0;
 };
 
 } // namespace
 
-framework operator_framework() {
+framework operator_framework(command_starter start) {
   return {"agora-postgres",
           "Keeps PostgreSQL databases with replicas and backups.",
-          [](context& cluster) {
-            return std::make_unique<postgres_operator>(cluster);
+          [start = std::move(start)](context& cluster) {
+            return std::make_unique<postgres_operator>(cluster, start);
           }};
 }
 

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/frameworks/durable/scheduler.hpp"
+#include "project_handler.hpp"
 
 namespace postgres {
 
 /// The operator. The program and its tests both run this.
-agora::durable::framework operator_framework();
+framework operator_framework(command_starter start = {});
 
 } // namespace postgres

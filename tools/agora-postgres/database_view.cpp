@@ -60,6 +60,9 @@ constexpr std::array figures{
 
 std::string database_handler::write_problem() const {
   auto facts = watched();
+  if (db.awaits_election && db.awaits_lock)
+    return "it elects a primary once all members run; if one is lost, lower "
+           "its --instances";
   if (db.awaits_election)
     return "the cluster was restored, so it elects a primary only once all "
            "members run; if one is lost, lower its --instances, and if all "
@@ -93,7 +96,8 @@ std::string database_handler::archive_problem() const {
            + (report_failure_.empty() ? "see its logs" : report_failure_);
   if (watched()["archiveDelay"].number() > delay_seconds)
     return "its WAL has waited for over two minutes to be archived";
-  if (trial && trial->is == verdict::failed)
+  // It is no trial of the members that replace these.
+  if (db.place.empty() && trial && trial->is == verdict::failed)
     return "its trial restore has failed: see `agora job logs " + trial->id
            + "`";
   return {};
@@ -102,7 +106,8 @@ std::string database_handler::archive_problem() const {
 std::string database_handler::problem() const {
   if (has_failed(app()))
     return app().message;
-  if (!db.has_begun)
+  // These are meant to have no primary, or nobody depends on them yet.
+  if (!db.has_begun || db.is_stopped || db.is_frozen || !db.place.empty())
     return {};
   auto text = write_problem();
   return text.empty() ? archive_problem() : text;
@@ -136,9 +141,21 @@ database_handler::member_view(const instance_report& instance) const {
   return member;
 }
 
+bool database_handler::is_ready() const {
+  auto count = app().instances.size();
+  auto has_successor = !store.json_of("sync")["sync_standby"].text().empty();
+  return app().is == verdict::succeeded && db.has_begun
+         && store.json_of("failover")["leader"].is_null()
+         && write_problem().empty() && archive_problem().empty()
+         && static_cast<double>(count) == db.wanted["instances"].number()
+         && streaming_count() + 1 == count
+         && (has_successor || count == 1 || !db.is_synchronous())
+         && (!db.has_backup() || db.saved_timeline > 0);
+}
+
 json_value database_handler::view() const {
   json_array members;
-  auto is_settled = store.json_of("failover")["leader"].is_null();
+  auto is_named = false;
   auto message = app().message;
   for (const auto& instance : app().instances) {
     auto name = member_of(instance);
@@ -150,36 +167,34 @@ json_value database_handler::view() const {
                   .append("` says why");
     else if (member["state"].text() == "not streaming" && message.empty())
       message = subject + " does not replicate";
-    is_settled = is_settled
-                 && (name == store.value_of("leader") ? instance.is_primary
-                                                      : is_streaming(name));
+    is_named |= instance.is_primary && name == store.value_of("leader");
     members.push_back(std::move(member));
   }
   std::ranges::sort(members, {}, [](const json_value& member) {
     return member["number"].number();
   });
-  auto sync = store.json_of("sync")["sync_standby"].text();
   auto trouble = problem();
-  auto is_ready
-    = app().is == verdict::succeeded && db.has_begun && is_settled
-      && trouble.empty()
-      && static_cast<double>(members.size()) == db.wanted["instances"].number()
-      && (!sync.empty() || members.size() == 1 || !db.is_synchronous())
-      && (!db.has_backup() || db.saved_timeline > 0);
+  if (trouble.empty() && !db.place.empty() && db.has_begun)
+    trouble = write_problem().empty() ? archive_problem() : write_problem();
   return json_object{{"id", db.id},
-                     {"state", db.is_deleted ? "deleted"
-                               : is_ready    ? "ready"
+                     {"state", db.is_deleted            ? "deleted"
+                               : db.is_stopped          ? "stopped"
+                               : is_named && is_ready() ? "ready"
                                : has_failed(app()) || !backup_failure_.empty()
                                  ? "failed"
                                  : "pending"},
-                     {"message", db.is_deleted     ? ""
-                                 : trouble.empty() ? message
-                                                   : trouble},
+                     {"message", db.is_deleted || db.is_stopped ? ""
+                                 : trouble.empty()              ? message
+                                                                : trouble},
                      {"wanted", db.wanted},
                      {"members", members},
                      {"strict", db.is_strict},
                      {"secret", db.secret("password")},
+                     {"ofProject", db.is_of_project},
                      {"archive", db.archive},
+                     {"backups", backups_.items()},
+                     {"earlier", db.earlier},
+                     {"servesSince", db.serves_since},
                      {"awaitsBackup", db.backup_asked_at > 0},
                      {"triedAt", db.tried_at},
                      {"summary", to_json_array(lines_of(members))}};
@@ -188,7 +203,14 @@ json_value database_handler::view() const {
 std::vector<std::string>
 database_handler::lines_of(const json_array& members) const {
   std::vector<std::string> all;
-  all.reserve(members.size() + 2);
+  if (db.place == undo_place)
+    return {"These are the former members of " + db.id
+            + ", which `agora-postgres restore " + db.id
+            + " --undo` brings back."};
+  if (!replacement_line.empty())
+    all.push_back(replacement_line);
+  else if (db.is_stopped)
+    all.emplace_back("Its project is down; `agora up` starts it again.");
   for (const auto& member : members)
     all.push_back(member_line(member));
   if (!db.has_backup())
@@ -214,6 +236,8 @@ void database_handler::add_metrics(std::vector<metric>& all) const {
   };
   add("ready", "1 if it commits, replicates and archives.",
       view()["state"].text() == "ready" ? 1 : 0);
+  add("replacing", "1 during a restore in place, an import or an upgrade.",
+      replacement_line.empty() ? 0 : 1);
   add("streaming_replicas", "Replicas that receive the primary's WAL.",
       static_cast<double>(streaming_count()));
   if (db.has_backup())

@@ -1,12 +1,13 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
-#include "admin_tool.hpp"
-#include "arguments.hpp"
 #include "change_command.hpp"
+#include "client_commands.hpp"
 #include "database_routes.hpp"
+#include "own_commands.hpp"
+#include "replace_commands.hpp"
+#include <cmath>
 #include <iostream>
 #include <thread>
-#include <unistd.h>
 
 namespace postgres {
 
@@ -65,12 +66,10 @@ result<json_value> await_database(const admin_tool& agora,
 
 result<json_value> delete_database(const admin_tool& agora,
                                    const arguments& given) {
-  if (std::string answer; !given.is_sure && ::isatty(STDIN_FILENO) != 0) {
-    std::cerr << "Delete " << given.id
-              << "? Its volumes stay until `agora volume purge`. [y/N] ";
-    if (!std::getline(std::cin, answer) || (answer != "y" && answer != "yes"))
-      return fail(errc::conflict, "nothing was deleted");
-  }
+  if (auto refusal = check_confirmed(
+        given, "Delete " + given.id
+                 + "? Its volumes stay until `agora volume purge`."))
+    return refusal;
   return agora.call("DELETE", "/databases" + given.id);
 }
 
@@ -91,24 +90,34 @@ status show(const admin_tool& agora, const arguments& given) {
   return found ? status{} : found.error();
 }
 
-/// The members trust their own socket, so no password is needed.
-status run_client(const admin_tool& agora, const arguments& given) {
+void print_reach(const std::string& title, const json_value& archive,
+                 moment since) {
+  if (auto first = archive["firstBackup"].number(); first > 0)
+    std::cout << title << " reaches from " << time_text(std::max(first, since))
+              << " to " << time_text(archive["archivedAt"].number()) << ".\n";
+}
+
+status list_backups(const admin_tool& agora, const arguments& given) {
   auto db = agora.call("GET", "/databases" + given.id);
-  auto task = db ? primary_task(*db) : db.error();
-  if (!task)
-    return task.error();
-  auto is_shell = given.verb == "psql";
-  std::vector<std::string> words{"exec"};
-  if (is_shell)
-    words.emplace_back(
-      ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0 ? "-it"
-                                                                  : "-i");
-  words.insert(words.end(),
-               {*task, "--", "env", "PGHOST=/tmp", "PGDATABASE=app",
-                is_shell ? "PGUSER=app" : "PGUSER=postgres",
-                programs_of(*db) + (is_shell ? "psql" : "pg_dump")});
-  words.insert(words.end(), given.passed_on.begin(), given.passed_on.end());
-  return agora.become(std::move(words));
+  if (!db)
+    return db.error();
+  if ((*db)["wanted"]["backup"].text().empty())
+    return fail(errc::conflict, given.id
+                                  + " has no repository; give it one with "
+                                    "`agora-postgres update --backup`");
+  if (given.wants_json) {
+    print(given, *db);
+    return {};
+  }
+  for (const auto& backup : (*db)["backups"].items())
+    std::cout << time_text(backup["endedAt"].number()) << "  "
+              << backup["type"].text() << "  "
+              << std::ceil(backup["bytes"].number() / 0x1p20) << " MiB\n";
+  for (const auto& period : (*db)["earlier"].items())
+    print_reach("The archive of former members", period["archive"],
+                period["since"].number());
+  print_reach("The archive", (*db)["archive"], (*db)["servesSince"].number());
+  return {};
 }
 
 status switch_over(const admin_tool& agora, const arguments& given) {
@@ -124,39 +133,57 @@ status switch_over(const admin_tool& agora, const arguments& given) {
            : status{};
 }
 
-/// The operator is hidden from such a token, as if there were none.
-status check_token(const admin_tool& agora, const arguments& given) {
+/// The operator would refuse them, but only after a build.
+status check_project_may(const arguments& given) {
+  const auto& verb = given.verb;
+  if (verb == "create" || verb == "update"
+      || (verb == "delete" && !given.id.ends_with(undo_place)))
+    return fail(errc::conflict, "a project's token may not " + verb
+                                  + " a database; `agora up` and `agora down` "
+                                    "do that, by the key x-agora.postgres");
+  return verb == "undelete" || verb == "upgrade" || !given.body["as"].is_null()
+           ? fail(errc::conflict, "a project's token may not do that")
+           : status{};
+}
+
+result<json_value> send_change(const admin_tool& agora,
+                               const arguments& given) {
+  const auto& verb = given.verb;
+  // An earlier attempt may have restored the app already.
+  if (verb == "undelete" && !agora.run({"app", "show", given.id}, true))
+    if (auto done = agora.run({"app", "restore", given.id}); !done)
+      return done.error();
+  if (verb == "undelete" || verb == "backup")
+    return agora.call("POST", "/" + verb + given.id);
+  if (verb == "import" || verb == "upgrade"
+      || (verb == "restore" && given.body["as"].is_null()))
+    return replace_members(agora, given);
+  return verb == "delete"   ? delete_database(agora, given)
+         : verb == "cancel" ? cancel_replacement(agora, given)
+         : verb == "rotate" ? rotate_password(agora, given)
+                            : change(agora, given);
+}
+
+status run(arguments given) {
+  const admin_tool agora{given.tenant};
+  const auto& verb = given.verb;
   auto who = agora.read({"whoami"});
   if (!who)
     return who.error();
-  return (*who)["project"].text().empty()
-           ? status{}
-           : fail(errc::conflict,
-                  "a project's token may not call the operator; `agora explain "
-                  "app "
-                    + (given.id.empty() ? "ID" : given.id)
-                    + "` shows a database's state");
-}
-
-status run(const arguments& given) {
-  const admin_tool agora{given.tenant};
-  const auto& verb = given.verb;
-  if (auto refusal = check_token(agora, given))
+  given.is_of_project = !(*who)["project"].text().empty();
+  if (auto refusal = given.is_of_project ? check_project_may(given) : status{})
     return refusal;
+  if (verb == "create" && (*who)["name"].text().empty())
+    return fail(errc::conflict, "databases need a cluster of `agorad init`");
+  if (verb == "backups")
+    return list_backups(agora, given);
   if (verb == "list" || verb == "show")
     return show(agora, given);
   if (verb == "psql" || verb == "dump")
     return run_client(agora, given);
   if (verb == "switchover")
     return switch_over(agora, given);
-  // An earlier attempt may have restored the app already.
-  if (verb == "undelete" && !agora.run({"app", "show", given.id}, true))
-    if (auto done = agora.run({"app", "restore", given.id}); !done)
-      return done.error();
-  auto db = verb == "delete" ? delete_database(agora, given)
-            : verb == "undelete" || verb == "backup"
-              ? agora.call("POST", "/" + verb + given.id)
-              : change(agora, given);
+  auto db = send_change(agora, given);
   db = db ? await_database(agora, given, *db) : db;
   return db ? status{} : db.error();
 }
@@ -174,7 +201,7 @@ int serve(std::vector<char*> words) {
       words.end(),
       {listen.data(), advertise.append(host).append(":").append(port).data()});
   return scheduler_main(static_cast<int>(words.size()), words.data(),
-                        operator_framework());
+                        operator_framework(start_own_command));
 }
 
 } // namespace

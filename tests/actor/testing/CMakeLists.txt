@@ -11,7 +11,8 @@ agora_test(actors_faults_test
   DEPENDS agora::testing)
 
 agora_test(actors_operators_test
-  SOURCES owned_test.cpp postgres_test.cpp stored_postgres_test.cpp
+  SOURCES owned_test.cpp postgres_test.cpp postgres_replacement_test.cpp
+          postgres_project_test.cpp stored_postgres_test.cpp
   DEPENDS agora::testing agora_postgres)
 target_compile_definitions(actors_operators_test PRIVATE
   AGORA_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

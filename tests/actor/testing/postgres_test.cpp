@@ -438,7 +438,7 @@ TEST_F(PostgresTest, BadChangesAreRefusedAndRestartNothing) {
   elect();
   auto tasks = cluster.tasks().size();
   EXPECT_THAT(api.request("PATCH", "/databases/db", R"({"version": 16})").body,
-              HasSubstr("agora-postgres dump"));
+              HasSubstr("agora-postgres upgrade"));
   for (const auto* body :
        {"", "[]", R"({"instances": 0})", R"({"instances": "3"})",
         R"({"instanzes": 3})", R"({"backup": "other"})",

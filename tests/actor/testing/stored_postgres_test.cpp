@@ -49,6 +49,30 @@ TEST(StoredPostgres, ARecordWithExtensionsOpensWhole) {
     EXPECT_EQ(to_json(written[key]), to_json(value)) << key;
 }
 
+TEST(StoredPostgres, AReplacedDatabaseOpensWithItsUndo) {
+  auto stored = *parse_json(*read_text_file(
+    AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-3.state", 1 << 20));
+  durable::durable_machine machine{postgres::operator_framework(), "*", 1};
+  for (const auto& [key, value] : stored["state"].members()) {
+    ASSERT_FALSE(machine.load(key, value.text())) << key;
+    if (!key.starts_with("data/databases/"))
+      continue;
+    auto record = *parse_json(value.text());
+    auto written
+      = *parse_json(postgres::database::decode(value.text())->encode());
+    for (const auto& [name, field] : record.members())
+      EXPECT_EQ(to_json(written[name]), to_json(field)) << name;
+  }
+  auto routes = machine.user().routes();
+  auto route
+    = std::ranges::find(routes, "get_database", &durable::route::action);
+  auto database
+    = *parse_json(machine.serve(*route, {.captures = {"shop/db"}}).body);
+  EXPECT_TRUE(database["canUndo"].is_true());
+  EXPECT_EQ(database["replacement"]["kind"].text(), "restore");
+  EXPECT_FALSE(database["earlier"].items().empty());
+}
+
 TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {
   auto stored = *parse_json(*read_text_file(
     AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));

@@ -4,16 +4,17 @@
 import json
 import os
 import pathlib
+import resource
 import shutil
 import subprocess
 import sys
 import tempfile
 
-from local_server import BIN, LOCALE, VERSION, tls_settings
+from local_server import BIN, LOCALE, VERSION, query_mib, tls_settings
 from repository import check_bucket, read_repository
 
 # Tells the operator what this image can do; see database.hpp.
-EDITION = 2
+EDITION = 3
 # That of a database of release 0.24, which has stored none.
 OLD_LOCALE = "C.UTF-8"
 
@@ -42,8 +43,11 @@ def try_tls() -> None:
 
 
 def try_database(locale: str, extensions: list[str],
-                 settings: dict[str, str]) -> None:
-    """An extension may need a setting, and a base image may lack the locale."""
+                 settings: dict[str, str], mem: int) -> None:
+    """An extension may need a setting or more memory than a query gets, and a
+    base image may lack the locale."""
+    def limit_memory() -> None:
+        resource.setrlimit(resource.RLIMIT_DATA, (query_mib(mem) << 20, -1))
     options = [f"--{name}={value}" for name, value in settings.items()
                if "." in name or name == "shared_preload_libraries"]
     with tempfile.TemporaryDirectory() as data:
@@ -56,11 +60,14 @@ def try_database(locale: str, extensions: list[str],
                               "create extension pg_stat_statements"]),
                 ("app", [f'create extension if not exists "{name}" cascade'
                          for name in extensions])):
-            subprocess.run(
+            done = subprocess.run(
                 [f"{BIN}/postgres", "--single", "-D", data, "--fsync=off",
                  "--exit_on_error=on", "--log_checkpoints=off", *options,
                  database], input="\n".join(statements) + "\n", text=True,
-                stdout=subprocess.DEVNULL, check=True)
+                capture_output=True, preexec_fn=limit_memory)
+            if done.returncode != 0:
+                sys.exit(f"its extensions need a larger mem than {mem} MiB"
+                         if "out of memory" in done.stderr else done.stderr)
 
 
 def check(settings_text: str) -> None:
@@ -73,7 +80,8 @@ def check(settings_text: str) -> None:
     # Only a build names them.
     if "extensions" in change:
         try_tls()
-        try_database(locale or OLD_LOCALE, change["extensions"], settings)
+        try_database(locale or OLD_LOCALE, change["extensions"], settings,
+                     int(change["mem"]))
     url = read_repository().get("url", "")
     facts = {"version": int(VERSION), "edition": EDITION,
              "directory": url if url.startswith("/") else ""}

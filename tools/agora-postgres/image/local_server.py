@@ -20,6 +20,11 @@ LOCALE = "en_US.utf8"
 env = os.environ
 
 
+def query_mib(member_mib: int) -> int:
+    """A quarter is for the shared buffers, and 128 MiB for other processes."""
+    return member_mib * 3 // 4 - 128
+
+
 def private_file(name: str, text: str) -> str:
     with tempfile.NamedTemporaryFile("w", delete=False) as file:
         file.write(text)
@@ -60,6 +65,8 @@ class Session:
                 " -c default_transaction_read_only=off -c log_statement=none"
                 " -c log_min_duration_statement=-1"
                 " -c log_min_error_statement=panic"
+                # A database's owner could put its own functions first.
+                " -c search_path=public"
                 # pg_hba.conf admits no role whose password has another form.
                 " -c password_encryption=scram-sha-256"))
         self._link.autocommit = True

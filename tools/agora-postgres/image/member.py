@@ -16,10 +16,11 @@ import sys
 from typing import Any, Callable, NoReturn
 
 import change_check
+import data_loader
 import member_watcher
 import wal_archive
 from local_server import (BIN, DATA, LOCALE, VERSION, VOLUME, connected, env,
-                          private_file, tls_settings, write_durably)
+                          private_file, query_mib, tls_settings, write_durably)
 from repository import configure_pgbackrest
 
 # Replicas get this file with their clone. A restore has its source's.
@@ -57,8 +58,7 @@ def limited_programs() -> str:
     for program in pathlib.Path(BIN).iterdir():
         if program.name != "postgres":
             (folder / program.name).symlink_to(program)
-    # A quarter is for the shared buffers, and 128 MiB for all other processes.
-    kib = (MEMORY_MIB * 3 // 4 - 128) << 10
+    kib = query_mib(MEMORY_MIB) << 10
     (folder / "postgres").write_text(
         f'#!/bin/sh\nulimit -S -d {kib}\nexec {BIN}/postgres "$@"\n')
     (folder / "postgres").chmod(0o755)
@@ -89,7 +89,8 @@ def patroni_config() -> dict[str, Any]:
     number = env["AGORA_INSTANCE"]
     host = f"{number}.{env['NAME']}"
     bootstrap: dict[str, Any] = {
-        "initdb": ["data-checksums", {"encoding": "UTF8"}, {"locale": LOCALE}],
+        "initdb": ["data-checksums", {"encoding": "UTF8"},
+                   {"locale": env.get("LOCALE", LOCALE)}],
         "post_bootstrap": "agora-member prepare"}
     if "RESTORE_SCOPE" in env:
         bootstrap.update(method="archive", archive={
@@ -154,7 +155,8 @@ VERBS: dict[str, Callable[..., None]] = {
     "run": run, "prepare": prepare, "check": change_check.check,
     "pgbackrest-push": wal_archive.push, "restore": wal_archive.restore,
     "report": wal_archive.report, "backup": wal_archive.backup,
-    "flush": wal_archive.flush, "try": wal_archive.try_restore}
+    "flush": wal_archive.flush, "try": wal_archive.try_restore,
+    "load": data_loader.load, "copy": data_loader.copy}
 
 if __name__ == "__main__":
     # `agora run` gives a container the image's user, and initdb refuses root.

@@ -87,6 +87,13 @@ def create_extensions(database: str, names: list[str]) -> None:
     with connected(database) as server:
         for name in names:
             server.rows(f'create extension if not exists "{name}" cascade')
+        # Each dump of a database with PostGIS loads into its own tables.
+        for schema, table in server.rows(
+                "select relnamespace::regnamespace, c.oid::regclass from"
+                " pg_extension join pg_class c on c.oid = any(extconfig)"
+                " where extname like 'postgis%'"):
+            server.rows(f"grant usage on schema {schema} to app;"
+                        f" grant select, insert, update on {table} to app")
 
 
 def add_extensions(server: Session) -> None:

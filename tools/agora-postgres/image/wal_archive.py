@@ -21,6 +21,7 @@ from repository import pgbackrest
 DUPLICATE = 45
 # Of 16 MiB each, in the 4 GiB that share the middle of their names.
 SEGMENTS_PER_LOG = 256
+LISTED_LIMIT = 100
 
 
 def push(path: str) -> None:
@@ -73,9 +74,12 @@ def report() -> None:
         written = min((WAL / name).stat().st_mtime, archived) if name else 0
     except FileNotFoundError:
         written = 0
-    stops = [made["timestamp"]["stop"]
-             for made in read_stanza(env["SCOPE"])["backup"]]
+    backups = read_stanza(env["SCOPE"])["backup"]
+    stops = [made["timestamp"]["stop"] for made in backups]
     print(json.dumps({
+        "backups": [{"endedAt": made["timestamp"]["stop"], "type": made["type"],
+                     "bytes": made["info"]["repository"]["delta"]}
+                    for made in backups[-LISTED_LIMIT:]],
         "archivedAt": written,
         "isFailing": (failed or 0) > (archived or 0),
         # pgBackRest rounds down, and takes only backups before a target.
