@@ -24,8 +24,8 @@ namespace agora {
 
 /// The command line of the admin tool: which command takes what.
 struct tool_commands {
-  command_line line{"agora", "Inspects and changes an Agora cluster, and runs "
-                             "work in it. `agora-postgres` runs its databases."};
+  command_line line{"agora", "Runs work in an Agora cluster. See also cp, "
+                             "volume, token and agora-postgres."};
   tool_settings settings;
   /// Goes into `settings` after parsing.
   masters_flag named_masters{settings.masters};

@@ -67,7 +67,6 @@ tasks --app /shop --all
 logs /shop -f --since 10m --grep timeout
 logs /shop/web --previous --tail 50
 exec -it /shop/web -- sh
-cp /shop/web:/var/www/uploads .
 forward /shop/db 5432
 run --image alpine -- uname -a
 run --like /shop/web -it -- ./manage.py shell
@@ -76,29 +75,15 @@ explain job /etl/load
 explain connection /shop/web db:5432
 explain framework spark
 history --app /shop --since 9am
-volume create S3 db --role shop --size 512 --path data
-volume create media --driver example.csi --size 1TiB
-volume resize S3 db --size 1024
-volume destroy S3 db
-volume move /shop/db --to S4
-volume retained shop
-volume purge shop all
-volume backup /shop/db
-volume backups /shop/db
-volume verify /shop/db
-volume restore /shop/db --at 03:00
-volume forget /shop/db
 secret set db-password < password.txt
 secret list
 secret remove db-password
-token create --tenant shop --invite
-token list
-token revoke 3f9a1c7e
 status
 doctor
 login --context staging file://invitation.txt
 Workload commands:
 task web.3f9a1c
+cp /shop/web:/var/www/uploads .
 top --once
 advise /shop
 advise /shop/web --apply --wait
@@ -125,6 +110,9 @@ context add lab --master 10.0.0.1:7050
 context remove lab
 logout --context staging
 whoami
+token create --tenant shop --invite
+token list
+token revoke 3f9a1c7e
 sso set --issuer https://id.example.com --client-id agora
 sso show
 sso grant developers --tenant shop
@@ -185,6 +173,18 @@ reservations --agent S3
 reserve S3 disk:1024 --role shop
 unreserve S3 all --role shop
 volumes --agent S3
+volume create S3 db --role shop --size 512 --path data
+volume create media --driver example.csi --size 1TiB
+volume resize S3 db --size 1024
+volume destroy S3 db
+volume move /shop/db --to S4
+volume retained shop
+volume purge shop all
+volume backup /shop/db
+volume backups /shop/db
+volume verify /shop/db
+volume restore /shop/db --at 03:00
+volume forget /shop/db
 repository add offsite /mnt/backups --password-file password.txt
 repository list
 repository remove offsite
