@@ -276,6 +276,7 @@ void database_handler::run_on(
 
 void database_handler::run_on_primary(
   instance_command what, const std::function<void(result<std::string>)>& done) {
+  // NOLINTNEXTLINE(*.NewDeleteLeaks): it misreads a captured std::function.
   auto take = [done](const result<command_result>& outcome) {
     if (outcome && outcome->exit_code == 0)
       done(outcome->output);

@@ -206,7 +206,7 @@ std::string failure_of_binds(const ReleaseRecord& release,
          + " keep the files of a later release. Upgrade the masters and the "
            "agent on "
          + join_words({hosts.begin(), hosts.end()}, ", ") + " to "
-         + release_name(this_release)
+         + agora::release_name(this_release)
          + ", and use `agora app restart`; or run `up` with the earlier files";
 }
 
