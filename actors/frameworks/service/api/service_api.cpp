@@ -78,6 +78,8 @@ std::vector<kit::api_route> service_api::routes() {
     return std::bind_front(member, this);
   };
   auto open = for_projects<decltype(kit::route_handler::run)>;
+  auto to_operator
+    = open(std::bind_front(forward_to_operator, std::cref(machine_.view())));
   auto all = state_routes(machine_, epoch_);
   // clang-format off
   all.insert(all.end(), {
@@ -93,10 +95,10 @@ std::vector<kit::api_route> service_api::routes() {
      permission::identify,
      {std::bind_front(forward_to_tenant, std::cref(machine_.view())),
       kind::direct}},
-    {"GET, POST, PUT, PATCH, DELETE", "agora/operators/?/+", "use_operator",
-     permission::view,
-     {open(std::bind_front(forward_to_operator, std::cref(machine_.view()))),
-      kind::direct}},
+    {"GET", "agora/operators/?/+", "use_operator", permission::view,
+     {to_operator, kind::direct}},
+    {"POST, PUT, PATCH, DELETE", "agora/operators/?/+", "use_operator",
+     permission::operate, {to_operator, kind::direct}},
     {"GET", "agora/hosts", "read_catalog", permission::read_catalog,
      {own(&service_api::list_hosts), kind::local}},
     {"POST", "agora/obstacles", "list_obstacles", permission::operate,
