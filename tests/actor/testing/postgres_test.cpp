@@ -427,6 +427,8 @@ TEST_F(PostgresTest, ASourceWithoutAPrimaryIsRestoredOnlyAsLost) {
 TEST_F(PostgresTest, AFailedBackupIsAProblemAndNoSuccess) {
   backup = {49, "", "ERROR: [049]: unable to connect\n"};
   elect();
+  // Only the second failure counts.
+  cluster.run_for(10s);
   EXPECT_EQ(database()["state"].text(), "failed");
   EXPECT_THAT(api.request_services("GET", "/agora/doctor").body,
               HasSubstr("unable to connect"));

@@ -17,6 +17,8 @@ from repository import check_bucket, read_repository
 EDITION = 3
 # That of a database of release 0.24, which has stored none.
 OLD_LOCALE = "C.UTF-8"
+# PostgreSQL's code, as a verbose log has it.
+OUT_OF_MEMORY = " 53200: "
 
 
 def check_settings(settings: dict[str, str]) -> None:
@@ -62,12 +64,13 @@ def try_database(locale: str, extensions: list[str],
                          for name in extensions])):
             done = subprocess.run(
                 [f"{BIN}/postgres", "--single", "-D", data, "--fsync=off",
-                 "--exit_on_error=on", "--log_checkpoints=off", *options,
-                 database], input="\n".join(statements) + "\n", text=True,
+                 "--exit_on_error=on", "--log_checkpoints=off",
+                 "--log_error_verbosity=verbose", *options, database],
+                input="\n".join(statements) + "\n", text=True,
                 capture_output=True, preexec_fn=limit_memory)
             if done.returncode != 0:
                 sys.exit(f"its extensions need a larger mem than {mem} MiB"
-                         if "out of memory" in done.stderr else done.stderr)
+                         if OUT_OF_MEMORY in done.stderr else done.stderr)
 
 
 def check(settings_text: str) -> None:
