@@ -41,11 +41,11 @@ bool is_serving(const service_parts& view, const ReleaseRecord& release) {
   const auto& table = view.context.table;
   auto is_there = [&](const auto& entry) {
     const auto* service = table.find(entry.first);
-    if (service == nullptr || service->target() == nullptr)
+    const auto* target = service != nullptr ? service->target() : nullptr;
+    if (target == nullptr)
       return false;
     const auto* old = service->old_spec();
-    return is_same_config(entry.second,
-                          old != nullptr ? *old : *service->target());
+    return is_same_config(entry.second, old != nullptr ? *old : *target);
   };
   return &release == last_success(view.releases.table().of(release.group()))
          && !release.apps().empty()
