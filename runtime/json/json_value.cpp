@@ -28,6 +28,14 @@ const T& held_or_empty(const Variant& value) {
   return held != nullptr ? *held : empty;
 }
 
+/// Whole numbers from here on are kept as text, since a double rounds some.
+constexpr int64_t first_long_integer = 1'000'000'000'000'000;
+
+bool is_long_integer(std::string_view text, double value) {
+  return std::abs(value) >= first_long_integer
+         && text.find_first_of(".eE") == text.npos;
+}
+
 // NOLINTBEGIN(readability-identifier-naming): RapidJSON names the handlers.
 /// Builds values on a stack: a container takes its parts from the top.
 struct value_builder
@@ -43,7 +51,9 @@ struct value_builder
   bool RawNumber(const char* text, rapidjson::SizeType size, bool) {
     double value = 0;
     if (std::from_chars(text, text + size, value).ec == std::errc{})
-      return is_authored ? push(json_numeral{{text, size}}) : push(value);
+      return is_authored || is_long_integer({text, size}, value)
+               ? push(json_numeral{{text, size}})
+               : push(value);
     problem = "The number is out of range.";
     return false;
   }
@@ -181,7 +191,7 @@ void write_json(Writer& out, const json_value& value) {
                  rapidjson::kNumberType);
   } else if (value.is<double>() && std::isfinite(value.number())) {
     auto number = value.number();
-    if (std::abs(number) < 1e15 && number == std::trunc(number))
+    if (std::abs(number) < first_long_integer && number == std::trunc(number))
       out.Int64(static_cast<int64_t>(number));
     else
       out.Double(number);
@@ -219,6 +229,16 @@ json_value::json_value(bool value) : value_(value) {
 json_value::json_value(double value) : value_(value) {
 }
 
+json_value::json_value(int64_t value) : value_(static_cast<double>(value)) {
+  if (value <= -first_long_integer || value >= first_long_integer)
+    value_ = json_numeral{std::to_string(value)};
+}
+
+json_value::json_value(uint64_t value) : value_(static_cast<double>(value)) {
+  if (value >= first_long_integer)
+    value_ = json_numeral{std::to_string(value)};
+}
+
 json_value::json_value(json_numeral value) : value_(std::move(value)) {
 }
 
@@ -243,6 +263,15 @@ double json_value::number() const {
   if (is<json_numeral>())
     std::from_chars(text().data(), text().data() + text().size(), value);
   return value;
+}
+
+int64_t json_value::integer() const {
+  if (!is<double>())
+    return 0;
+  auto digits = to_json(*this);
+  int64_t value = 0;
+  const auto* last = digits.data() + digits.size();
+  return std::from_chars(digits.data(), last, value).ptr == last ? value : 0;
 }
 
 const std::string& json_value::text() const {
@@ -272,6 +301,8 @@ const json_value& json_value::operator[](std::string_view key) const {
 }
 
 json_value& json_value::set(std::string_view key, json_value value) {
+  if (is_null())
+    value_ = json_object{};
   auto* object = std::get_if<json_object>(&value_);
   if (object == nullptr)
     return *this;

@@ -6,8 +6,10 @@
 #include "runtime/json/json_codec.hpp"
 
 #include <concepts>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -39,10 +41,22 @@ public:
   json_value(json_array value);
   json_value(json_object value);
 
+  /// Keeps every digit, also beyond the precision of a double.
+  json_value(int64_t value);
+  json_value(uint64_t value);
+
   template <std::integral Number>
-  json_value(Number value) : json_value(static_cast<double>(value)) {
+  json_value(Number value)
+    : json_value(
+      static_cast<
+        std::conditional_t<std::is_signed_v<Number>, int64_t, uint64_t>>(
+        value)) {
     // nop
   }
+
+  /// A pointer would become `true`.
+  template <class T>
+  json_value(const T*) = delete;
 
   // Out of line, like the constructors: inlined, they double compile times.
   json_value(const json_value& other);
@@ -64,6 +78,8 @@ public:
 
   bool is_true() const;
   double number() const;
+  /// A whole number with all its digits; 0 if it is none, or does not fit.
+  int64_t integer() const;
   const std::string& text() const;
   const json_array& items() const;
   const json_object& members() const;
@@ -74,7 +90,8 @@ public:
   /// The last member named `key`; a null value if there is none.
   const json_value& operator[](std::string_view key) const;
 
-  /// Replaces or appends a member. Does nothing unless this is an object.
+  /// Replaces or appends a member. A null value becomes an object first; other
+  /// types stay as they are.
   json_value& set(std::string_view key, json_value value);
 
   /// Removes a member and returns it; a null value if there is none.
