@@ -50,7 +50,8 @@ void tick(log_replica_ptr self) {
 void close_peer(log_replica_ptr self, session_number number, status why) {
   // It comes again every second.
   auto news = std::exchange(self->state.refusal, text_of(why)) != text_of(why);
-  logfmt::log(news ? spdlog::level::warn : spdlog::level::debug,
+  logfmt::log(news && self->state.options.is_master ? spdlog::level::warn
+                                                    : spdlog::level::debug,
               "replica refused session={} reason=\"{}\"", number, text_of(why));
   if (auto session = self->state.peers.session(number))
     self->send(session, session_close{std::move(why)});
@@ -309,7 +310,8 @@ log_replica(log_replica_ptr self, replica_options options,
     [self](const dial_failed& failed) {
       // It is tried for as long as this master runs.
       auto first = self->state.unreached.insert(failed.address).second;
-      logfmt::log(first ? spdlog::level::warn : spdlog::level::debug,
+      logfmt::log(first && self->state.options.is_master ? spdlog::level::warn
+                                                         : spdlog::level::debug,
                   "master not reached, trying on address={} reason=\"{}\"",
                   failed.address, text_of(failed.reason));
     },

@@ -200,7 +200,7 @@ void tell_leadership(log_replica_ptr self) {
   auto& state = self->state;
   auto now = leadership_of(state);
   auto& told = state.told;
-  if (told && told->masters != now.masters)
+  if (state.options.is_master && told && told->masters != now.masters)
     say_who_the_masters_are(now.masters);
   if (told && told->leads == now.leads && told->leader == now.leader
       && told->cluster_id == now.cluster_id && told->masters == now.masters

@@ -35,6 +35,9 @@ struct replica_options {
   /// Founds a cluster of this member and its peers, if none of them belongs to
   /// one, and none with a lower number wants to found it, too.
   bool bootstrap = false;
+  /// The members are masters, so the log advises the commands that change
+  /// those. Any other owner changes and reports its members itself.
+  bool is_master = true;
   /// Names a cluster that is founded; must be different each time.
   std::function<std::string()> new_cluster_id;
   /// The newest version of entries that the owner understands.

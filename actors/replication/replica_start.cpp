@@ -104,7 +104,7 @@ void start_replica(log_replica_ptr self) {
         "take --bootstrap away, or name all masters with --peers, "
         "also {}",
         unnamed);
-  } else if (!is_member) {
+  } else if (!is_member && options.is_master) {
     logfmt::warn("this master belongs to no cluster, and waits to be taken "
                  "in: 'agora masters add' does that, or the start of one "
                  "master with --bootstrap founds a cluster");

@@ -44,9 +44,10 @@ constexpr std::array names = {
   "shutting_down",
   "agent_gone",
   "unauthenticated",
+  "handler_failed",
 };
 
-static_assert(names.size() == static_cast<size_t>(errc::unauthenticated) + 1,
+static_assert(names.size() == static_cast<size_t>(errc::handler_failed) + 1,
               "every errc needs its name");
 
 } // namespace

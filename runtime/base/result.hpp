@@ -77,6 +77,8 @@ enum class errc : uint8_t {
   agent_gone,
   /// The credential is missing, wrong, expired or revoked.
   unauthenticated,
+  /// A durable actor's handler has thrown, crashed or not returned in time.
+  handler_failed,
 };
 
 /// The code with the name `name`, if there is one: peers send names.

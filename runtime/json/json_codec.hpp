@@ -36,6 +36,10 @@ std::string to_json(const google::protobuf::Message& message,
 /// those of `message` itself are there when they are empty, too.
 std::string to_json_answer(const google::protobuf::Message& message);
 
+/// As to_json, and also with the zeros and empty lists of fields that cannot be
+/// unset, as in proto3. So a balance of 0 is not left out.
+std::string to_json_with_zeros(const google::protobuf::Message& message);
+
 struct json_limits {
   size_t bytes = size_t{8} << 20;
   /// Objects and arrays within each other.

@@ -38,17 +38,24 @@ bool is_plain_ascii(std::string_view text) {
   });
 }
 
+enum class written_fields : uint8_t { present, as_mesos, with_zeros };
+
 template <class Writer>
 class message_writer {
 public:
-  explicit message_writer(Writer& out, bool as_mesos = false)
-    : out_(out), as_mesos_(as_mesos) {
+  explicit message_writer(Writer& out,
+                          written_fields which = written_fields::present)
+    : out_(out),
+      as_mesos_(which == written_fields::as_mesos),
+      has_zeros_(which == written_fields::with_zeros) {
     // nop
   }
 
   void write(const pb::Message& message) {
     if (as_mesos_)
       return write_as_mesos(message);
+    if (has_zeros_)
+      return write_with_lists(message);
     out_.StartObject();
     std::vector<const FieldDescriptor*> fields;
     message.GetReflection()->ListFields(message, &fields);
@@ -65,7 +72,8 @@ public:
     const auto* type = message.GetDescriptor();
     for (int i = 0; i < type->field_count(); ++i) {
       const auto* field = type->field(i);
-      if (field->is_repeated() || reflection->HasField(message, field))
+      if (field->is_repeated() || (has_zeros_ && !field->has_presence())
+          || reflection->HasField(message, field))
         write_field(message, field);
     }
     out_.EndObject();
@@ -208,6 +216,7 @@ private:
 
   Writer& out_;
   bool as_mesos_;
+  bool has_zeros_;
 };
 
 } // namespace
@@ -228,6 +237,13 @@ std::string to_json_answer(const pb::Message& message) {
   rapidjson::StringBuffer buffer;
   rapidjson::PrettyWriter out{buffer};
   message_writer{out}.write_with_lists(message);
+  return {buffer.GetString(), buffer.GetSize()};
+}
+
+std::string to_json_with_zeros(const pb::Message& message) {
+  rapidjson::StringBuffer buffer;
+  rapidjson::Writer out{buffer};
+  message_writer{out, written_fields::with_zeros}.write(message);
   return {buffer.GetString(), buffer.GetSize()};
 }
 
@@ -329,7 +345,7 @@ json_stream& json_stream::boolean(bool value) {
 }
 
 json_stream& json_stream::message(const pb::Message& value) {
-  message_writer{state_->out, true}.write(value);
+  message_writer{state_->out, written_fields::as_mesos}.write(value);
   return *this;
 }
 

@@ -130,6 +130,10 @@ public:
   /// @returns errc::store_corrupt, errc::io_failed.
   result<uint64_t> applied_index(const store_reader& from) const;
 
+  /// What begins the keys of the state that `from` has.
+  /// @returns errc::store_corrupt, errc::io_failed.
+  result<std::string> state_space_of(const store_reader& from) const;
+
   store& where() const noexcept {
     return *where_;
   }
@@ -143,7 +147,6 @@ private:
   result<std::optional<std::array<uint64_t, 2>>>
   numbers_at(const store_reader& from, const std::string& key) const;
   result<std::optional<std::string>> text_at(const std::string& key) const;
-  result<std::string> state_space_of(const store_reader& from) const;
   std::string state_space(uint64_t instance) const;
   status corrupt(std::string what) const;
 
