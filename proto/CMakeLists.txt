@@ -54,14 +54,14 @@ file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 
 # The kernel needs none of these, so each is a library of its own.
 foreach(folder compose csi doctor durable history https job load network notify
-               otlp planning service v1/operator volume)
+               otlp planning service shards v1/operator volume)
   cmake_path(GET folder FILENAME name)
   file(GLOB part ${CMAKE_CURRENT_SOURCE_DIR}/agora/${folder}/*.proto)
   list(REMOVE_ITEM files ${part})
   agora_proto_library(${name}_proto ${part})
   target_link_libraries(agora_${name}_proto PUBLIC agora_proto)
-  # Every task has events in the history.
-  if(NOT name STREQUAL history)
+  # Every task has events in the history, and every call passes a shard.
+  if(NOT name MATCHES "^(history|shards)$")
     target_compile_options(agora_${name}_proto PRIVATE ${AGORA_COLD_CODE})
   endif()
 endforeach()

@@ -17,6 +17,12 @@ agora_library(actors/testing_faults ACTORS
           agora::actors_frameworks_service agora::actors_testing)
 target_compile_options(agora_actors_testing_faults PRIVATE ${AGORA_COLD_CODE})
 
+# A service of durable actors in such a world.
+agora_library(actors/testing_actors ACTORS
+  SOURCES test_actors.cpp test_actors_faults.cpp
+  DEPENDS agora::actors_durable_node agora::actors_testing_world)
+target_compile_options(agora_actors_testing_actors PRIVATE ${AGORA_COLD_CODE})
+
 # What the parts of such a cluster run on: time, processes, network and disks.
 agora_library(actors/testing_world ACTORS
   SOURCES network.cpp network_faults.cpp simulated_disk.cpp simulated_host.cpp
@@ -28,4 +34,5 @@ agora_library(actors/testing_world ACTORS
 add_library(agora_testing INTERFACE)
 add_library(agora::testing ALIAS agora_testing)
 target_link_libraries(agora_testing INTERFACE
-  agora::actors_testing agora::actors_testing_faults agora::framework)
+  agora::actors_testing agora::actors_testing_actors agora::actors_testing_faults
+  agora::framework)

@@ -6,6 +6,7 @@
 #include "runtime/base/words.hpp"
 #include "runtime/security/app_certificates.hpp"
 #include "runtime/security/crypto.hpp"
+#include "runtime/security/derived_authority.hpp"
 #include "runtime/security/openssl_handles.hpp"
 
 #include <arpa/inet.h>
@@ -82,7 +83,10 @@ std::string sign_certificate(X509* issuer, EVP_PKEY* issuer_key, EVP_PKEY* key,
     if (!extension || X509_add_ext(made, extension.get(), -1) != 1)
       return {};
   }
-  return X509_sign(made, issuer_key, EVP_sha256()) > 0 ? pem_of(made) : "";
+  // Ed25519 has its own hash.
+  const auto* hash
+    = EVP_PKEY_is_a(issuer_key, "ED25519") == 1 ? nullptr : EVP_sha256();
+  return X509_sign(made, issuer_key, hash) > 0 ? pem_of(made) : "";
 }
 
 std::string sign_authority(X509* issuer, EVP_PKEY* issuer_key, EVP_PKEY* key,
@@ -96,6 +100,13 @@ std::string sign_authority(X509* issuer, EVP_PKEY* issuer_key, EVP_PKEY* key,
     issuer, issuer_key, key,
     {std::string{authority_unit}, name, {}, now, now + std::chrono::years{30}},
     extensions);
+}
+
+std::string pem_of_key(const EVP_PKEY* key) {
+  return to_pem([&](BIO* out) {
+    return PEM_write_bio_PrivateKey(out, key, nullptr, nullptr, 0, nullptr,
+                                    nullptr);
+  });
 }
 
 bool is_built_in(const X509* certificate) {
@@ -131,10 +142,7 @@ std::vector<std::string> alternative_names(const X509* certificate) {
 
 std::string make_private_key() {
   const pkey_ptr key{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")};
-  return to_pem([&](BIO* out) {
-    return PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0,
-                                    nullptr, nullptr);
-  });
+  return pem_of_key(key.get());
 }
 
 std::string public_key_of(std::string_view private_key) {
@@ -152,6 +160,18 @@ std::string make_authority(wall_time now) {
   return text
          + sign_authority(nullptr, key.get(), key.get(),
                           "Agora CA " + encode_hex(secure_random(4)), now);
+}
+
+std::string derive_authority(std::string_view secret) {
+  using namespace std::chrono_literals;
+  // Any 32 bytes are a key of Ed25519.
+  auto seed = hmac_sha256(secret, "authority key");
+  const pkey_ptr key{EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr,
+                                                  bytes_of(seed), seed.size())};
+  auto name = encode_hex(hmac_sha256(secret, "authority name").substr(0, 4));
+  return pem_of_key(key.get())
+         + sign_authority(nullptr, key.get(), key.get(), "Agora CA " + name,
+                          std::chrono::sys_days{2025y / 1 / 1});
 }
 
 std::string make_next_authority(std::string_view authority, wall_time now) {
