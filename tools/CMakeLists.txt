@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder below is one target.
 add_subdirectory(agora)
+add_subdirectory(agora-actors)
 add_subdirectory(agora-buildkit)
 add_subdirectory(agora-fetch)
 add_subdirectory(agora-postgres)

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/contract/actor_members.hpp"
+
 #include <string>
 
 // How the apps and jobs of a durable scheduler name their owner. These labels
@@ -32,6 +34,9 @@ inline constexpr const char* retains_volumes_feature = "retains-volumes";
 /// `agora volume restore` does not read.
 inline std::string restore_by_owner(const std::string& owner,
                                     const std::string& app) {
+  if (owner == actor_members::operator_name)
+    return "its shard's other members bring it back, or else `agora actors "
+           "deploy --restore` does";
   return owner == postgres_operator_name
            ? "`agora-postgres restore " + app
                + " --lost` brings back what is archived"
@@ -41,6 +46,9 @@ inline std::string restore_by_owner(const std::string& owner,
 /// Why nobody else deletes an owned app.
 inline std::string deletion_by_owner(const std::string& owner,
                                      const std::string& app) {
+  if (owner == actor_members::operator_name)
+    return app + " has durable actors; `agora actors destroy "
+           + app.substr(0, app.rfind('/')) + "` deletes them";
   return owner == postgres_operator_name
            ? app + " is a database; `agora-postgres delete " + app
                + "` deletes it"

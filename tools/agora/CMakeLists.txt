@@ -127,6 +127,8 @@ agora_library(tools/agora_commands
           commands/compose/up_command.cpp commands/compose/upload_planner.cpp
           commands/compose/upload_sender.cpp
           commands/new_command.cpp
+          commands/actors/actors_commands.cpp commands/actors/actors_deploy.cpp
+          commands/actors/actors_views.cpp commands/actors/program_image.cpp
   DEPENDS agora::actors_frameworks_batch agora::operator_proto
           agora::actors_frameworks_service_names agora::runtime_http_client
           agora::runtime_json agora::runtime_yaml agora::runtime_history_report

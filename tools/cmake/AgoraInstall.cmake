@@ -6,8 +6,8 @@
 #   bin/                  the programs
 #   include/agora/        the public headers and what they include, under their
 #                         paths in this tree; generated ones under agora/
-#   lib/                  the libraries behind agora::framework and
-#                         agora::testing; libmesos.so, if there is a JDK
+#   lib/                  the libraries behind agora::actors, agora::framework
+#                         and agora::testing; libmesos.so, if there is a JDK
 #   lib/cmake/agora/      the CMake package
 #   share/agora/proto/    the .proto files
 include(CMakePackageConfigHelpers)
@@ -43,7 +43,7 @@ function(agora_libraries_behind variable)
   set(${variable} ${found} PARENT_SCOPE)
 endfunction()
 
-agora_libraries_behind(libraries agora_framework agora_testing)
+agora_libraries_behind(libraries agora_actors agora_framework agora_testing)
 foreach(library ${libraries})
   # agora_runtime_base is agora::runtime_base for those who find the package.
   string(REGEX REPLACE "^agora_" "" exported ${library})
@@ -58,8 +58,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         FILES_MATCHING PATTERN "*.proto")
 
 install(TARGETS ${libraries} EXPORT agoraTargets)
-set(programs agora agora-fetch agora-postgres agora-replay agora-shim
-             agora-word-count agora-word-count-executor agorad)
+set(programs agora agora-actors agora-fetch agora-postgres agora-replay
+             agora-shim agora-word-count agora-word-count-executor agorad)
 install(TARGETS ${programs} COMPONENT programs)
 
 if(TARGET mesos)

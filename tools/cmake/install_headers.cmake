@@ -15,6 +15,8 @@ function(agora_install_headers source generated destination)
   list(FILTER left EXCLUDE REGEX "^agora/v1/operator/")
   list(TRANSFORM left REPLACE "\\.proto$" ".pb.h")
   list(APPEND left
+    actors/durable/actor.hpp
+    actors/durable/client.hpp
     actors/executor/executor_program.hpp
     actors/frameworks/durable/owned.hpp
     actors/frameworks/durable/scheduler.hpp
@@ -25,6 +27,7 @@ function(agora_install_headers source generated destination)
     actors/scheduler/scheduler_calls.hpp
     actors/scheduler/task_path.hpp
     actors/testing/fault_run.hpp
+    actors/testing/test_actors.hpp
     actors/testing/test_cluster.hpp
     actors/testing/test_framework.hpp
     runtime/base/result.hpp

@@ -29,11 +29,15 @@ status check_project_name(const std::string& name) {
 }
 
 std::string with_project_name(std::string text, const std::string& name) {
-  const std::string_view mark
-    = text.find("my-queue") != std::string::npos ? "my-queue" : "my-operator";
-  for (auto at = text.find(mark); at != std::string::npos;
-       at = text.find(mark, at + name.size()))
-    text.replace(at, mark.size(), name);
+  for (const std::string_view mark : {"my-queue", "my-operator", "my-actors"}) {
+    // The name may itself contain a mark.
+    if (text.find(mark) == std::string::npos)
+      continue;
+    for (auto at = text.find(mark); at != std::string::npos;
+         at = text.find(mark, at + name.size()))
+      text.replace(at, mark.size(), name);
+    break;
+  }
   return text;
 }
 
@@ -43,7 +47,7 @@ std::map<std::string, std::string> files_of_kind(const std::string& kind) {
   for (const auto& [path, text] : project_files())
     if (path.starts_with(kind + "/"))
       files[path.substr(kind.size() + 1)] = text;
-    else if (path.find('/') == std::string::npos)
+    else if (kind != "actors" && path.find('/') == std::string::npos)
       files.emplace(path, text);
   return files;
 }
@@ -72,8 +76,10 @@ tool_exit create_project(const nesting_request& asked) {
   const auto& name = asked.what.name;
   if (auto bad = check_project_name(name))
     return report(bad);
-  if (asked.what.kind != "queue" && asked.what.kind != "operator")
-    return report(fail(errc::invalid_config, "--kind: give queue or operator"));
+  if (const auto& kind = asked.what.kind;
+      kind != "queue" && kind != "operator" && kind != "actors")
+    return report(
+      fail(errc::invalid_config, "--kind: give queue, operator or actors"));
   std::error_code failed;
   std::filesystem::create_directory(name, failed);
   if (failed || !std::filesystem::is_empty(name, failed))

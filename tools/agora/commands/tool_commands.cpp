@@ -5,6 +5,7 @@
 #include "tools/agora/commands/access/certificate_commands.hpp"
 #include "tools/agora/commands/access/notify_commands.hpp"
 #include "tools/agora/commands/access/rotation_commands.hpp"
+#include "tools/agora/commands/actors/actors_commands.hpp"
 #include "tools/agora/commands/change_commands.hpp"
 #include "tools/agora/commands/advise/advise_command.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
@@ -62,6 +63,7 @@ tool_commands::tool_commands() {
   add_changes();
   add_sharing_commands(line, settings, sharing);
   add_nesting_commands(line, settings, app, nesting);
+  actors_tool::add_actors_commands(line, settings, app);
   add_site_commands(line, settings, app);
   doctor::add_doctor_command(line, settings);
   doctor::add_runtime_command(line, settings);

@@ -196,6 +196,14 @@ framework call queue GET /items
 framework start agora-postgres
 framework restart queue
 framework remove queue
+actors deploy /bank build/bank --wait
+actors list
+actors show /bank account/42
+actors call /bank account/42 GetBalance
+actors letters /bank --retry
+actors url /bank
+actors backup /bank bank.backup
+actors destroy /bank
 offers
 state queue --prefix jobs/
 teardown queue

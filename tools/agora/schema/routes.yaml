@@ -220,7 +220,7 @@ routes:
 
   owners:
     PUT /agora/owners/{name}: {name: reportOwner, does: "Takes a framework's notes on its apps, and gives their state", body: {keys: {apps: {map: object}}, required: [apps]}, 200: {keys: {apps: {map: object}}}}
-    PUT /agora/operators/{name}: {name: startOperator, does: "Starts agora-postgres, unless it runs", takes: [dryRun], 200: object}
+    PUT /agora/operators/{name}: {name: startOperator, does: "Starts agora-postgres or agora-actors, unless it runs", takes: [dryRun], 200: object}
     POST /agora/replace/{id}: {name: replaceInstance, does: "Gives an instance up, and retains its data", takes: [instanceKey, dryRun], 200: object}
 
   tenants:

@@ -192,20 +192,24 @@ tool_exit deploy_framework(const nesting_request& asked) {
                      "/agora/frameworks" + app.path(), *definition);
 }
 
+result<http_response> ask_framework(const nesting_request& asked) {
+  auto child
+    = find_child(asked.tool, asked.app, asked.path(), "managed framework");
+  const http_request request{asked.what.method,
+                             asked.what.route,
+                             {{"Content-Type", "application/json"}},
+                             asked.what.body,
+                             {}};
+  return child ? call_child(asked, *child, request)
+               : call_through_parent(asked, child.error(), request);
+}
+
 tool_exit call_framework(const nesting_request& asked) {
   const auto& what = asked.what;
   if (!is_token(what.method, "", 16) || !what.route.starts_with('/'))
     return report(fail(errc::invalid_config,
                        "give a method and a path, such as GET /items"));
-  auto child
-    = find_child(asked.tool, asked.app, asked.path(), "managed framework");
-  const http_request request{what.method,
-                             what.route,
-                             {{"Content-Type", "application/json"}},
-                             what.body,
-                             {}};
-  auto answer = child ? call_child(asked, *child, request)
-                      : call_through_parent(asked, child.error(), request);
+  auto answer = ask_framework(asked);
   if (!answer)
     return report(answer.error());
   // A framework's text must not control the terminal.

@@ -86,7 +86,8 @@ void add_nesting_commands(command& line, const tool_settings& tool,
                      "Creates the CMake project of a new framework.");
   create.argument("NAME", what.name, "its name, which is also its directory");
   create.option("--kind", what.kind,
-                "queue, which runs tasks, or operator, which owns apps");
+                "queue, which runs tasks; operator, which owns apps; or "
+                "actors, which keep their state");
   auto& call = named(add(frameworks, "call", call_framework,
                          "Sends a request to a managed framework's API."));
   call.argument("METHOD", what.method, "GET, PUT, POST, PATCH or DELETE");
@@ -98,7 +99,7 @@ void add_nesting_commands(command& line, const tool_settings& tool,
     .argument("FILE", app.file,
               "its definition in JSON or YAML; - for standard input");
   named(add(frameworks, "start", start_framework,
-            "Starts the operator agora-postgres, unless it runs."));
+            "Starts agora-postgres or agora-actors, unless it runs."));
   add_change_flags(
     named(add(frameworks, "restart", restart_framework,
               "Replaces its scheduler; its tasks keep running.")),

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/http/http_message.hpp"
 #include "runtime/node/setting_values.hpp"
 #include "tools/agora/commands/app/app_commands.hpp"
 
@@ -64,6 +65,9 @@ tool_exit restart_framework(const nesting_request& asked);
 tool_exit call_framework(const nesting_request& asked);
 tool_exit remove_framework(const nesting_request& asked);
 tool_exit remove_tenant(const nesting_request& asked);
+
+/// The request of `framework call`. Any status but 2xx is an error.
+result<http_response> ask_framework(const nesting_request& asked);
 
 /// A managed framework, with what asks its parent about it.
 struct managed_child {

@@ -6,24 +6,28 @@
 #include "actors/frameworks/service/api/project_changes.hpp"
 #include "actors/frameworks/service/api/routes/route_handlers.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
+#include "runtime/contract/actor_members.hpp"
 #include "runtime/contract/owned_objects.hpp"
 
 namespace agora::service {
 
 namespace {
 
-json_value postgres_operator_definition(const service_scope& scope) {
-  // Members find its store by name, wherever it runs.
-  const json_object port{{"containerPort", 8500}, {"hostPort", 0}};
-  return json_object{
-    {"id", postgres_operator_name},
+json_value operator_definition(const std::string& name,
+                               const service_scope& scope, bool is_secure) {
+  json_value definition = json_object{
+    {"id", name},
     {"role", scope.role == "*" ? cluster_operators_role : scope.role},
     // An agent that has its programs elsewhere takes the one beside them.
-    {"args", json_array{"/usr/bin/agora-postgres", "serve"}},
+    {"args", json_array{"/usr/bin/" + name, "serve"}},
     {"mem", 256},
-    {"network", "cluster"},
-    {"container", json_object{{"portMappings", json_array(1, port)}}},
     {"failover", json_object{{"reconnectTimeoutSeconds", 2}}}};
+  // It and its apps find each other by name, wherever they run.
+  const json_object port{{"containerPort", 8500}, {"hostPort", 0}};
+  if (is_secure)
+    definition.set("network", "cluster")
+      .set("container", json_object{{"portMappings", json_array(1, port)}});
+  return definition;
 }
 
 } // namespace
@@ -33,10 +37,12 @@ http_response start_operator(api_call& call) {
   if (call.table().children.contains(id)
       && call.table().target_of(id) != nullptr)
     return json_response(json_object{});
-  if (call.captures.at(0) != postgres_operator_name)
-    return message_response(404, "There is no operator " + call.captures.at(0)
+  const auto& name = call.captures.at(0);
+  if (name != postgres_operator_name && name != actor_members::operator_name)
+    return message_response(404, "There is no operator " + name
                                    + "; `agora framework deploy` starts one");
-  if (!is_authenticated(call.request.principal))
+  auto is_secure = is_authenticated(call.request.principal);
+  if (!is_secure && name == postgres_operator_name)
     return message_response(409, "Databases need a cluster of `agorad init`");
   if (auto refusal = refusal_of_children(call))
     return *refusal;
@@ -44,8 +50,8 @@ http_response start_operator(api_call& call) {
   service_change change;
   change.dry_run = call.dry_run();
   change.services[id]
-    = read_app(postgres_operator_definition(call.table().scope), "/", nullptr,
-               false, "", call.found);
+    = read_app(operator_definition(name, call.table().scope, is_secure), "/",
+               nullptr, false, "", call.found);
   return call.respond(call.commands.deploy(std::move(change), call.found));
 }
 
