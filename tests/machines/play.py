@@ -18,6 +18,7 @@ import sys
 import tempfile
 import time
 
+from actors_case import actors, start_plain
 from cases import AFTERMATH, CASES, case, play
 from compose_case import compose
 from daily_case import daily_work
@@ -70,7 +71,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           postgres_project: start_idle, postgres_replace: start_idle,
           upgrade_leader_last: start_previous_release,
           upgrade_project: start_previous_with_init,
-          whole_story: start_with_init,
+          whole_story: start_with_init, actors: start_plain,
           safe_defaults_upgraded: start_previous_with_init}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
                 backfill, python, rebalance, releases, ship, sleep,
@@ -195,6 +196,7 @@ def play_all(top, options):
         for program in PROGRAMS:
             shutil.copy(source / program, top / release)
         for program in (*source.glob("agora-postgres"),
+                        *source.glob("agora-actors"),
                         *source.glob("agora-buildkit")):
             shutil.copy(program, top / release)
     pool = concurrent.futures.ThreadPoolExecutor(options.jobs)

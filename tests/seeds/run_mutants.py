@@ -21,6 +21,7 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The folder of each simulation, and its options.
 SIMULATIONS = {
+    "actor": ("tests/durable_actors", []),
     "cluster": ("tests/simulation", []),
     "job": ("tests/simulation/jobs", []),
     "log": ("tests/log_simulation", []),
