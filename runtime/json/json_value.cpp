@@ -242,7 +242,9 @@ json_value::json_value(uint64_t value) : value_(static_cast<double>(value)) {
 json_value::json_value(json_numeral value) : value_(std::move(value)) {
 }
 
-json_value::json_value(const char* value) : value_(std::string{value}) {
+json_value::json_value(const char* value) {
+  if (value != nullptr)
+    value_ = std::string{value};
 }
 
 json_value::json_value(std::string value) : value_(std::move(value)) {
@@ -266,12 +268,17 @@ double json_value::number() const {
 }
 
 int64_t json_value::integer() const {
-  if (!is<double>())
-    return 0;
-  auto digits = to_json(*this);
-  int64_t value = 0;
-  const auto* last = digits.data() + digits.size();
-  return std::from_chars(digits.data(), last, value).ptr == last ? value : 0;
+  if (is<json_numeral>()) {
+    int64_t value = 0;
+    const auto* last = text().data() + text().size();
+    if (std::from_chars(text().data(), last, value).ptr == last)
+      return value;
+  }
+  // A whole number may also be spelled 1e15 or 2.0.
+  auto value = number();
+  return value == std::trunc(value) && std::abs(value) < 0x1p63
+           ? static_cast<int64_t>(value)
+           : 0;
 }
 
 const std::string& json_value::text() const {

@@ -40,6 +40,11 @@ const char* mode_of_docker(const std::string& network) {
   return network == "bridge" ? bridge_mode : "host";
 }
 
+/// A null item stays null, so that it is refused and does not get defaults.
+json_value with_key_renamed(json_value port, const char* from, const char* to) {
+  return port.is_null() ? port : port.set(to, port.take(from));
+}
+
 /// Before Marathon had named networks, people passed --net to Docker.
 void upgrade_net_parameter(json_value& app, json_value& docker,
                            const std::string& place, findings& found) {
@@ -113,7 +118,7 @@ json_array upgrade_ip_address(json_value& app, const std::string& place,
   for (const auto& member : given.members())
     found.warn(place + "/" + member.first, "unknown key, ignored");
   return to_json_array(ports.items(), [](json_value port) {
-    return port.set("containerPort", port.take("number"));
+    return with_key_renamed(std::move(port), "number", "containerPort");
   });
 }
 
@@ -124,6 +129,8 @@ json_value with_lower_protocol(json_value port) {
 }
 
 json_value port_of_mapping(json_value mapping, bool is_named) {
+  if (mapping.is_null())
+    return mapping;
   mapping.set("port", mapping.take("servicePort"));
   if (mapping["containerPort"].is_null())
     mapping.set("containerPort", 0);
@@ -152,7 +159,7 @@ void normalize_ports(json_value& app, json_value mappings,
   }
   if (is_named && mappings.is_null() && given.is<json_array>())
     mappings = to_json_array(given.items(), [](json_value port) {
-      return port.set("servicePort", port.take("port"));
+      return with_key_renamed(std::move(port), "port", "servicePort");
     });
   if (mappings.is_null())
     mappings = json_array(1, json_object{{"name", "default"}});
@@ -246,6 +253,8 @@ void normalize_networks(json_value& holder, const std::string& path,
   auto networks = holder.take("networks");
   if (auto* list = networks.mutable_items()) {
     for (auto& network : *list) {
+      if (network.is_null())
+        continue;
       if (network.text() == network::cluster_network_name)
         found.reject(path + "/networks",
                      "must list objects; write network: cluster");

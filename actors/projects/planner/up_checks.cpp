@@ -43,6 +43,8 @@ without_planned_parts(json_value sample, const site_plan& plan,
   for (auto& task : tasks) {
     drop_expected_variables(task, expected_secrets);
     auto container = task.take("container");
+    if (container.is_null())
+      continue;
     auto mounts = container["volumes"].items();
     std::erase_if(mounts, [](const json_value& mount) {
       return !mount["source"]["secret"].is_null();

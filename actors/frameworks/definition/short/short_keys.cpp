@@ -142,13 +142,14 @@ status expand_port(const json_value& given, json_value& definition) {
   auto mappings = definition["container"]["portMappings"].items();
   // An app that moves to the bridge keeps its service ports.
   if (mappings.empty())
-    mappings = to_json_array(definition.take("portDefinitions").items(),
-                             [](json_value one) {
-                               return one.set("servicePort", one.take("port"));
-                             });
+    mappings = to_json_array(
+      definition.take("portDefinitions").items(), [](json_value one) {
+        return one.is_null() ? one : one.set("servicePort", one.take("port"));
+      });
   if (mappings.empty())
     mappings.emplace_back(json_object{{"name", "default"}});
-  mappings[0].set("containerPort", port);
+  if (!mappings[0].is_null())
+    mappings[0].set("containerPort", port);
   set_nested(definition, "container.portMappings", std::move(mappings));
   return {};
 }

@@ -118,6 +118,8 @@ void read_chronos_networks(job_translation& job) {
   if (auto name = job.take_text("/container/networkName"); !name.empty())
     networks.emplace_back(json_object{{"name", name}});
   for (auto& network : networks) {
+    if (network.is_null())
+      continue;
     for (const auto* key : {"protocol", "portMappings"})
       if (!service::is_blank(network.take(key)))
         job.found.warn(path + "/" + key, "has no effect, as in Chronos");

@@ -73,6 +73,8 @@ bool normalize_pod(json_value& pod, const std::string& path, findings& found) {
   auto containers = pod.take("containers");
   for (size_t i = 0; i < containers.items().size(); ++i) {
     auto& container = (*containers.mutable_items())[i];
+    if (container.is_null())
+      continue;
     for (const auto* key : {"image", "linuxInfo", "tty"})
       if (is_blank(container[key]))
         container.take(key);

@@ -20,6 +20,54 @@ TEST(JsonValue, KeepsOrderAndWritesWholeNumbersPlainly) {
   EXPECT_EQ(to_json("\xff"), "\"\xef\xbf\xbd\"");
 }
 
+// A pointer would become `true`.
+static_assert(!std::is_constructible_v<json_value, std::string*>);
+static_assert(!std::is_constructible_v<json_value, const json_value*>);
+static_assert(!std::is_constructible_v<json_value, void*>);
+static_assert(std::is_convertible_v<char*, json_value>);
+
+TEST(JsonValue, ANullPointerIsNull) {
+  EXPECT_EQ(to_json(json_object{{"a", nullptr}}), R"({"a":null})");
+}
+
+TEST(JsonValue, SetMakesAnObjectOfNullAndLeavesOtherTypes) {
+  EXPECT_EQ(to_json(json_value{}.set("state", "waiting")),
+            R"({"state":"waiting"})");
+  EXPECT_EQ(to_json(json_value{7}.set("state", "waiting")), "7");
+}
+
+TEST(JsonValue, IntegersKeepEveryDigit) {
+  for (auto value : std::initializer_list<int64_t>{
+         0, -1, 999'999'999'999'999, 1'000'000'000'000'000,
+         9'007'199'254'740'993, -9'007'199'254'740'993, INT64_MAX, INT64_MIN}) {
+    auto digits = std::to_string(value);
+    for (const auto& json : {json_value{value}, *parse_json(digits)}) {
+      EXPECT_EQ(to_json(json), digits);
+      EXPECT_EQ(json.integer(), value);
+      EXPECT_TRUE(json.is<double>());
+      EXPECT_EQ(json.number(), static_cast<double>(value));
+    }
+  }
+  EXPECT_EQ(to_json(UINT64_MAX), "18446744073709551615");
+  EXPECT_EQ(shown(parse_json("18446744073709551617")), "18446744073709551617");
+}
+
+TEST(JsonValue, IntegerReadsAnySpellingOfAWholeNumberThatFits) {
+  for (auto [text, value] :
+       std::initializer_list<std::pair<const char*, int64_t>>{
+         {"2.0", 2},
+         {"1e15", 1'000'000'000'000'000},
+         {"9007199254740992.0", 9'007'199'254'740'992},
+         {"2.5", 0},
+         {"1e19", 0},
+         {"9223372036854775808", 0},
+         {R"("7")", 0},
+         {"true", 0}}) {
+    EXPECT_EQ(parse_json(text)->integer(), value) << text;
+    EXPECT_EQ(parse_authored_json(text)->integer(), value) << text;
+  }
+}
+
 TEST(JsonValue, RefusesBadTextWithItsPosition) {
   EXPECT_THAT(shown(parse_json("[1,\n 2,]")), HasSubstr("line 2, column 4"));
   EXPECT_FALSE(parse_json(std::string_view{"1\0x", 3}));

@@ -118,7 +118,9 @@ std::optional<http_response> add_update(api_call& call, service_change& change,
     call.found.warn(path + "/version", "is ignored beside other fields");
   if (sets_only(update, "instances"))
     change.scaled.insert(id);
-  update.set("id", id);
+  // A null body must be refused, and not pass as an empty update.
+  if (!update.is_null())
+    update.set("id", id);
   // After a restore, omitted fields keep the values that orphans run with.
   const auto* base = service != nullptr ? service->target() : nullptr;
   auto running = service != nullptr ? running_version(*service) : std::nullopt;

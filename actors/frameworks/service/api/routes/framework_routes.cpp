@@ -102,6 +102,8 @@ http_response update_tenant(api_call& call) {
   if (current == nullptr || !current->app().has_tenant())
     return not_found("Tenant", id.substr(1));
   auto& body = call.body;
+  if (!call.found.require(!body.is_null(), "", "must be an object"))
+    return call.invalid();
   if (const auto& given = body["tenant"];
       given.is_null() || given.is<json_object>()) {
     auto merged = write_definition(current->app().tenant());

@@ -108,6 +108,20 @@ TEST_F(DefinitionTest, AppKeysWithoutEffectAreReported) {
      "contradicts networks"}});
 }
 
+TEST_F(DefinitionTest, ANullItemIsRefusedAndGetsNoDefaults) {
+  const std::string refusal = "(0): must be an object";
+  check("/v2/apps", "{'id':'web','cmd':'x',%}", {
+    {"'networks':[null]", refusal},
+    {"'networks':[{'mode':'container/bridge'}],'container':{'portMappings':[null]}", refusal},
+    {"'networks':[{'name':'n'}],'portDefinitions':[null]", refusal},
+    {"'ipAddress':{'networkName':'n','discovery':{'ports':[null]}}", refusal},
+    {"'image':'i','port':80,'portDefinitions':[null]", refusal},
+  });
+  check("/v2/pods", "{'id':'web',%}", {{"'containers':[null]", refusal}});
+  ASSERT_EQ(request("POST", "/v2/apps", "{'id':'web','cmd':'x'}").raw.status, 201);
+  EXPECT_EQ(request("PUT", "/v2/apps/web?force=true", "null").raw.status, 422);
+}
+
 TEST_F(DefinitionTest, AcceptsWhatMarathonAccepts) {
   check("/v2/apps", "{'id':'web','cmd':'x',%}", {
     {"'acceptedResourceRoles':['public']", "warning /role: set to 'public'"},
