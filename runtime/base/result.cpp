@@ -3,7 +3,9 @@
 #include "runtime/base/result.hpp"
 
 #include <caf/atom.hpp>
+#include <caf/exit_reason.hpp>
 #include <caf/message.hpp>
+#include <caf/sec.hpp>
 
 #include <algorithm>
 #include <array>
@@ -84,6 +86,11 @@ std::string text_of(const status& what) {
   auto code = code_of(what);
   if (code != errc::none)
     return to_string(code);
+  // By number, these would read like errno values.
+  if (what.category() == caf::atom("system"))
+    return caf::to_string(static_cast<caf::sec>(what.code()));
+  if (what.category() == caf::atom("exit"))
+    return caf::to_string(static_cast<caf::exit_reason>(what.code()));
   return caf::to_string(what.category()) + " error "
          + std::to_string(what.code());
 }

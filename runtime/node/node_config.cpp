@@ -2,12 +2,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/node/node_config.hpp"
 
+#include "runtime/base/exception_text.hpp"
+#include "runtime/base/logfmt.hpp"
 #include "runtime/messaging/node_network.hpp"
 #include "runtime/workers/worker_scheduler.hpp"
+
+#include <caf/make_message.hpp>
+#include <caf/scheduled_actor.hpp>
 
 #include <algorithm>
 #include <chrono>
 #include <thread>
+
+// Replaces the function of CAF's shared library, which prints the exception on
+// standard output and leaves its text out of the actor's exit reason. A handler
+// cannot be set from outside instead: a user's actor runs as soon as it is
+// spawned. This is weak so that a static CAF still links, with its own.
+[[gnu::weak]] caf::error
+caf::scheduled_actor::default_exception_handler(pointer ptr,
+                                                std::exception_ptr& x) {
+  auto text = agora::text_of_exception(x);
+  agora::logfmt::error("actor threw an exception actor={} reason=\"{}\"",
+                       ptr->name(), text);
+  return make_error(sec::runtime_error, "exception: " + text);
+}
 
 namespace agora {
 

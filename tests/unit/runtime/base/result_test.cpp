@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/base/result.hpp"
 
+#include <caf/exit_reason.hpp>
 #include <caf/sec.hpp>
 #include <gtest/gtest.h>
 
@@ -28,7 +29,8 @@ TEST(result, success_has_neither) {
 TEST(result, an_error_of_the_library_can_be_told_from_ours) {
   status foreign{caf::sec::request_timeout};
   EXPECT_EQ(code_of(foreign), errc::none);
-  EXPECT_NE(describe(foreign), "");
+  EXPECT_EQ(describe(foreign), "request_timeout");
+  EXPECT_EQ(describe(caf::exit_reason::kill), "kill");
 }
 
 TEST(result, a_code_is_known_by_its_name) {
