@@ -5,4 +5,4 @@ agora_library(actors/executor ACTORS
           executor_driver_actor.cpp executor_driver_machine.cpp
           executor_program.cpp output_file.cpp
   DEPENDS agora::actors_container agora::actors_session agora::runtime_node
-          spdlog::spdlog)
+          agora::runtime_validation spdlog::spdlog)

@@ -68,8 +68,9 @@ caf::result<void> take_call(driver_self self, v1::executor::Call& call) {
                 v1::executor::Call::Type_Name(type), describe(why));
   // An error that answers no request is a message of its own, and ends who gets
   // it. That is right only if an update would be lost without a word.
-  auto is_lost
-    = code_of(why) == errc::limit_reached || code_of(why) == errc::too_large;
+  auto is_lost = type == v1::executor::Call::UPDATE
+                 && (code_of(why) == errc::limit_reached
+                     || code_of(why) == errc::too_large);
   if (is_lost || self->current_mailbox_element()->mid.is_request())
     return std::move(why);
   return caf::unit;
@@ -80,11 +81,7 @@ void check_end(driver_self self) {
   auto& state = self->state;
   auto now = self->clock().now();
   if (state.machine->over(now)) {
-    auto reason
-      = state.machine->unacknowledged() == 0
-          ? status{}
-          : fail(errc::timeout, std::to_string(state.machine->unacknowledged())
-                                  + " updates were not acknowledged");
+    auto reason = state.machine->outcome();
     logfmt::info("executor driver over reason={}", describe(reason));
     if (state.options.on_over)
       state.options.on_over(reason);
@@ -171,8 +168,11 @@ executor_driver(driver_self self, executor_driver_options options,
   executor_driver_actor me{self};
   state.executor = make_executor(me);
   self->monitor(state.executor);
-  self->set_down_handler([self](const caf::down_msg&) {
-    self->state.machine->executor_ended(self->clock().now());
+  self->set_down_handler([self](const caf::down_msg& down) {
+    auto is_orderly = down.reason == caf::exit_reason::normal
+                      || down.reason == caf::exit_reason::user_shutdown;
+    self->state.machine->executor_ended(self->clock().now(),
+                                        is_orderly ? status{} : down.reason);
     check_end(self);
   });
   state.connector = connect(me, introduction(state.options));

@@ -69,7 +69,7 @@ executor_driver_actor::behavior_type executor_driver(
 /// Starts the driver over TCP. In a custom executor's main():
 ///
 ///   auto options = executor_options_from(std::getenv);
-///   options->on_over = [](const status&) { std::quick_exit(0); };
+///   options->on_over = [](auto& why) { std::quick_exit(why ? 1 : 0); };
 ///   spawn_executor_driver(system, *options, [&](auto& driver) {
 ///     return system.spawn(my_executor, driver);
 ///   });

@@ -2,6 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/executor/executor_driver_machine.hpp"
 
+#include "runtime/validation/framework_message.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -60,8 +62,11 @@ void executor_driver_machine::session_lost(time_point now) {
 result<bool> executor_driver_machine::call(Call& what, wall_time wall) {
   what.mutable_framework_id()->set_value(settings_.framework.text());
   what.mutable_executor_id()->set_value(settings_.executor.text());
-  if (what.type() == Call::MESSAGE)
+  if (what.type() == Call::MESSAGE) {
+    if (auto bad = check_framework_message(what.message().data()))
+      return bad;
     return phase_ == phase::subscribed;
+  }
   if (what.type() != Call::UPDATE)
     return fail(errc::invalid_argument,
                 "an executor sends UPDATE and MESSAGE; the driver does the "
@@ -149,8 +154,9 @@ bool executor_driver_machine::event(const Event& what, time_point now) {
   }
 }
 
-void executor_driver_machine::executor_ended(time_point now) {
+void executor_driver_machine::executor_ended(time_point now, status failure) {
   ended_ = true;
+  failure_ = std::move(failure);
   if (!ending_until_)
     ending_until_ = now + settings_.shutdown_grace;
 }
@@ -160,6 +166,17 @@ bool executor_driver_machine::over(time_point now) const {
     return true;
   auto until = deadline();
   return until && *until <= now;
+}
+
+status executor_driver_machine::outcome() const {
+  if (failure_)
+    return failure_;
+  if (!updates_.empty())
+    return fail(errc::timeout, std::to_string(updates_.size())
+                                 + " updates were not acknowledged");
+  if (!ending_until_)
+    return fail(errc::unreachable, "the agent was away for too long");
+  return {};
 }
 
 std::optional<executor_driver_machine::time_point>

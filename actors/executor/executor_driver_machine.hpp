@@ -68,17 +68,18 @@ public:
 
   /// The executor has ended by itself: there is nothing to wait for but the
   /// agent's acknowledgements.
-  void executor_ended(time_point now);
+  /// @param failure Why, unless it ended in order.
+  void executor_ended(time_point now, status failure = {});
 
   /// Whether the process has to end.
   bool over(time_point now) const;
 
-  /// When it will have to.
-  std::optional<time_point> deadline() const;
+  /// Once it is over: the executor's failure, errc::timeout if updates are
+  /// lost, errc::unreachable if the agent stayed away, or else success.
+  status outcome() const;
 
-  size_t unacknowledged() const {
-    return updates_.size();
-  }
+  /// When it will have to end.
+  std::optional<time_point> deadline() const;
 
 private:
   enum class phase : uint8_t { away, subscribing, subscribed };
@@ -89,6 +90,7 @@ private:
   phase phase_ = phase::away;
   time_point away_since_;
   bool ended_ = false;
+  status failure_;
   std::optional<time_point> ending_until_;
   double last_timestamp_ = 0;
   /// In the order in which they were made.

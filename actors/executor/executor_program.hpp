@@ -18,7 +18,8 @@ using executor_spawner = std::function<executor_actor(
 /// environment, finds the agent, and runs until the executor has quit and the
 /// agent knows all, or until the agent was away for too long.
 /// @returns 0; or, after a line on stderr, exit_usage if the environment is not
-///          that of an executor, 1 if the agent was away for too long.
+///          that of an executor, 1 if the executor threw or quit with an error,
+///          or the agent was away for too long.
 int run_executor(const executor_spawner& spawn);
 
 } // namespace agora

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/validation/call_validator.hpp"
 
+#include "runtime/validation/framework_message.hpp"
 #include "runtime/validation/required_fields.hpp"
 #include "runtime/validation/sandbox_file_rules.hpp"
 
@@ -102,7 +103,7 @@ status check_call_content(const Call& call) {
   if (!has_content(call))
     return fail(errc::invalid_argument,
                 Call::Type_Name(call.type()) + " comes without its content");
-  return {};
+  return check_framework_message(call.message().data());
 }
 
 status check_call(const v1::scheduler::Call& call) {

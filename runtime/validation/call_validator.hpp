@@ -18,7 +18,7 @@ inline constexpr int usage_tasks_limit = 1000;
 status check_call(const v1::scheduler::Call& call);
 
 /// The part of check_call that a driver makes before it sends: the call has a
-/// type, and the field that the type names.
+/// type, the field that the type names, and no message that is too large.
 status check_call_content(const v1::scheduler::Call& call);
 
 } // namespace agora

@@ -29,13 +29,23 @@ agora_test_program(documented_shout_executor
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/shout_executor.cpp
   DEPENDS agora::framework)
 
+documented_code(asking_framework.cpp)
+documented_code(shout_task.cpp)
+agora_test_program(documented_asking_framework
+  SOURCES ${CMAKE_CURRENT_BINARY_DIR}/asking_framework.cpp
+          ${CMAKE_CURRENT_BINARY_DIR}/shout_task.cpp
+  DEPENDS agora::framework)
+
+agora_test_program(failing_framework
+  SOURCES failing_framework.cpp DEPENDS agora::framework)
+agora_suite(docs.executors_work_as_documented
+  COMMAND /usr/bin/python3 -B -m unittest executors_test)
+
 documented_code(coming_back.cpp)
 documented_code(failing_handler.cpp)
-documented_code(shout_task.cpp)
 agora_library(tests/documented_pieces
   SOURCES ${CMAKE_CURRENT_BINARY_DIR}/coming_back.cpp
           ${CMAKE_CURRENT_BINARY_DIR}/failing_handler.cpp
-          ${CMAKE_CURRENT_BINARY_DIR}/shout_task.cpp
   DEPENDS agora::framework)
 agora_test_code(agora_tests_documented_pieces)
 

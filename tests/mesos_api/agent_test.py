@@ -59,6 +59,14 @@ class AgentTest(ApiTest):
         self.assertEqual(events.expect("ACKNOWLEDGED")["uuid"],
                          running["update"]["status"]["uuid"])
         scheduler.status("t", "TASK_RUNNING")
+        large = {"data": encoded(bytes(2**20 + 1))}
+        for answer in (
+                post(self.agent, PATH,
+                     {"type": "MESSAGE", "message": large, **ids}),
+                scheduler.send("MESSAGE", {
+                    "agent_id": offer["agent_id"], **large,
+                    "executor_id": ids["executor_id"]})):
+            self.assertRefused(answer, 400, "the limit is 1048576")
         message = {"data": encoded(b"\xff\0")}
         post(self.agent, PATH, {"type": "MESSAGE", "message": message, **ids})
         self.assertEqual(scheduler.expect("MESSAGE")["data"], message["data"])

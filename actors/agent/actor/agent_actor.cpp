@@ -11,6 +11,7 @@
 #include "actors/agent/tasks/task_statuses.hpp"
 #include "actors/session/session_actor.hpp"
 #include "runtime/base/logfmt.hpp"
+#include "runtime/validation/framework_message.hpp"
 
 #include <utility>
 
@@ -34,6 +35,9 @@ void host_changed(agent_ptr self, const host_report& report) {
 }
 
 // -- executors ----------------------------------------------------------------
+
+static_assert(agent_limits{}.framework_message_bytes >= framework_message_limit,
+              "an agent must pass on each message that a driver accepts");
 
 void message_for_framework(agent_ptr self, const executor_key& from,
                            v1::executor::Call& call) {
@@ -193,9 +197,9 @@ void spawn_children(agent_ptr self) {
       with.mem += one.scalar().value();
   with.use_interval = options.use_interval;
   with.agent = self->address();
-with.disks = state.seams.file_threads ? state.seams.disks : nullptr;
-with.files = state.seams.files;
-with.is_secure = options.guard != nullptr;
+  with.disks = state.seams.file_threads ? state.seams.disks : nullptr;
+  with.files = state.seams.files;
+  with.is_secure = options.guard != nullptr;
   sandbox_keepers keepers;
   keepers.maker = keeper();
   keepers.fetcher = state.seams.file_threads ? keeper() : keepers.maker;
@@ -294,7 +298,8 @@ agent_actor::behavior_type agent(agent_ptr self, agent_options options,
       perform(self);
     },
     [self](session::UnrequestedDisk& report) {
-      // Masters remember retained volumes, so each session gets one empty report.
+      // Masters remember retained volumes, so each session gets one empty
+      // report.
       const auto& leader = self->state.masters.leader();
       if (!report.uses().empty())
         self->state.told_no_disk = {};

@@ -3,6 +3,7 @@
 #include "actors/mesos_api/agent/executor_api.hpp"
 
 #include "actors/mesos_api/node/call_stream.hpp"
+#include "runtime/validation/framework_message.hpp"
 #include "runtime/validation/mesos_rules.hpp"
 
 namespace agora::mesos {
@@ -68,6 +69,8 @@ void add_executor_api(router& routes, caf::actor_system& system,
                  ? text_response(501, "UNKNOWN is not implemented")
                  : text_response(400, "type is missing or unknown");
       if (auto bad = check_mesos_call(call))
+        return bad;
+      if (auto bad = check_framework_message(call.message().data()))
         return bad;
       local_peer_actor<http_call<executor_call>> stream;
       if (call.type() == executor_call::SUBSCRIBE) {

@@ -180,7 +180,18 @@ TEST_F(ExecutorDriverTest, EndsWhenTheAgentStaysAway) {
   advance(99s);
   EXPECT_FALSE(*over_);
   advance(1s);
-  EXPECT_TRUE(*over_);
+  ASSERT_TRUE(*over_);
+  EXPECT_EQ(code_of(**over_), errc::unreachable);
+}
+
+TEST_F(ExecutorDriverTest, AnExecutorsErrorOutranksItsLostUpdates) {
+  update("t1", v1::TASK_RUNNING);
+  caf::anon_send_exit(executor_, fail(errc::io_failed, "the ledger is torn"));
+  settle();
+  EXPECT_FALSE(*over_) << "the agent may still take the update";
+  advance(5s);
+  ASSERT_TRUE(*over_);
+  EXPECT_EQ(describe(**over_), "io_failed: the ledger is torn");
 }
 
 TEST_F(ExecutorDriverTest, AgentThatReturnsInTimeFindsTheExecutor) {
