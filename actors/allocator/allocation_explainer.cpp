@@ -130,12 +130,13 @@ private:
       reasons.emplace_back("its scheduler has not read its earlier events");
     else if (subscribed == 0)
       reasons.emplace_back("it is subscribed in no role");
-    if (!suppressed.empty())
+    // Without a scheduler, what it last asked for explains nothing.
+    if (framework_.connected && !suppressed.empty())
       reasons.push_back("it has suppressed offers for "
                         + std::string{suppressed.size() == subscribed
                                         ? "all of its roles: "
                                         : "some of its roles: "}
-                        + join(suppressed, ", ") + "; REVIVE ends this");
+                        + join(suppressed, ", "));
     if (state_.attached == 0)
       reasons.emplace_back("no agent is attached");
     for (auto number : competing_)

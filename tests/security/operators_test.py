@@ -43,6 +43,10 @@ class OperatorsTest(SecureTest):
                          stdin=json.dumps(other))
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn("cannot read its key", done.stdout + done.stderr)
+        why = json.loads(self.agora("explain", "framework", "my-operator",
+                                    "--output", "json"))
+        self.assertIn("its parent says", why["general"][0])
+        self.assertNotIn("REVIVE", str(why))
         self.agora("framework", "deploy", "-", "--wait", "--force",
                    stdin=self.definition)
         eventually(self.site)
@@ -53,6 +57,7 @@ class OperatorsTest(SecureTest):
                    stdin=token)
         self.agora("framework", "deploy", "-", "--wait", stdin=self.definition)
         self.call("PUT", "/sites/a", "--json", '"hello"')
+        self.assertRegex(self.call("GET", "/metrics"), r"\n# TYPE .*\n\w")
         address = eventually(self.site)["addresses"][0]
         with urllib.request.urlopen(f"http://{address}/", timeout=30) as page:
             self.assertEqual(page.read(), b'"hello"')

@@ -3,7 +3,7 @@
 
 # What the tool makes of answers: plain C++.
 agora_library(tools/agora_views
-  SOURCES client/digest_agreement.cpp
+  SOURCES client/digest_agreement.cpp output/answer_text.cpp
           output/access_views.cpp output/container_views.cpp
           output/work/change_views.cpp output/divergence_view.cpp
           output/work/endpoint_views.cpp output/framework_views.cpp output/human.cpp

@@ -220,9 +220,12 @@ tool_exit explain_offers(const tool_settings& settings,
     *why.mutable_framework_id() = found->info().id();
     why.set_summary("It gets no offers: no scheduler is subscribed.");
   }
+  // A failing scheduler causes what the master sees, so its reasons come first.
+  auto of_master = std::exchange(*why.mutable_general(), {});
   if (found->has_lineage())
     explain_scheduler(settings, found->lineage().path(), why);
   explain_waiting_tasks(settings, *found, why);
+  why.mutable_general()->MergeFrom(of_master);
   return settings.json() ? print_json(why)
                          : print_text(view_of(why, style_of(settings)));
 }

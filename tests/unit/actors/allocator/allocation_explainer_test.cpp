@@ -44,7 +44,7 @@ TEST_F(AllocationExplainerTest, Suppressed) {
   tell(roles_suppressed{framework_id{"f1"}, {}});
   EXPECT_EQ(explain("f1").summary(),
             "It gets no new offers: it has suppressed offers for all of its "
-            "roles: one, two; REVIVE ends this.");
+            "roles: one, two.");
   EXPECT_EQ(verdicts("f1"), strings{"a1 no_role"});
 }
 

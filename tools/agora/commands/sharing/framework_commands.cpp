@@ -10,10 +10,12 @@
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/sharing/nesting_commands.hpp"
 #include "tools/agora/commands/volume/data_notices.hpp"
+#include "tools/agora/output/answer_text.hpp"
 #include "tools/agora/output/framework_views.hpp"
 
 #include <algorithm>
 #include <cstdio>
+#include <unistd.h>
 
 namespace agora {
 
@@ -212,9 +214,7 @@ tool_exit call_framework(const nesting_request& asked) {
   auto answer = ask_framework(asked);
   if (!answer)
     return report(answer.error());
-  // A framework's text must not control the terminal.
-  auto body = parse_json(answer->body);
-  return body ? print_json(*body) : print_text(printable(answer->body) + "\n");
+  return print_text(answer_text(answer->body, ::isatty(STDOUT_FILENO) == 1));
 }
 
 tool_exit start_framework(const nesting_request& asked) {
