@@ -14,6 +14,7 @@ namespace {
 constexpr int attempts_limit = 3;
 constexpr size_t body_bytes_limit = 16'384;
 
+/// A `status` is true if it is an error, but a `result` if it has a value.
 /// An exception discards the whole transaction.
 void require(const status& bad) {
   if (bad)
@@ -75,7 +76,7 @@ public:
     if (found == items_.end())
       return; // It was removed.
     auto& item = found->second;
-    auto attempts = item["attempts"].number();
+    auto attempts = item["attempts"].integer();
     // A lost task may have done its work, so commands must be safe to repeat.
     auto retries
       = outcome == task_outcome::lost
@@ -105,11 +106,15 @@ private:
       return to_json(found->second["spec"]) == to_json(*spec)
                ? show(asked)
                : error_response(409, "Another item has this id");
-    if (auto bad = launch(id, *spec))
+    return create(id, *spec);
+  }
+
+  durable::response create(const std::string& id, const json_value& spec) {
+    if (auto bad = launch(id, spec))
       return error_response(code_of(bad) == errc::invalid_argument ? 400 : 409,
                             text_of(bad));
     const auto& item = items_[id]
-      = json_object{{"spec", *spec}, {"state", "waiting"}, {"attempts", 1}};
+      = json_object{{"spec", spec}, {"state", "waiting"}, {"attempts", 1}};
     save(id, item);
     // This is sent once the item and its task are durable.
     return json_response(201, item);
