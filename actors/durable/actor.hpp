@@ -23,6 +23,9 @@ namespace detail {
 template <class Actor>
 inline constexpr char tag_of = 0;
 
+/// Throws std::runtime_error if they could not be read again.
+std::string bytes_of(const google::protobuf::Message& message);
+
 // These throw std::logic_error outside of a handler.
 const std::string& current_key();
 std::chrono::sys_time<std::chrono::milliseconds> current_time();
@@ -106,6 +109,11 @@ template <class Actor, class Message>
 using reply_of = typename unwrapped<returned_by<Actor, Message>>::type;
 
 template <class Actor, class Message>
+concept is_read = requires(const Actor& reader, const Message& message) {
+  reader.on(message);
+};
+
+template <class Actor, class Message>
 status run_handler(const std::string& body, std::string& state,
                    std::string& reply) {
   using returned = returned_by<Actor, Message>;
@@ -127,9 +135,10 @@ status run_handler(const std::string& body, std::string& state,
     if (!answer)
       return answer.error();
     if constexpr (!std::is_void_v<reply_of<Actor, Message>>)
-      reply = answer->SerializePartialAsString();
+      reply = bytes_of(*answer);
   }
-  state = receiver.state.SerializePartialAsString();
+  if constexpr (!is_read<Actor, Message>)
+    state = bytes_of(receiver.state);
   return {};
 }
 
@@ -139,9 +148,7 @@ actor_type::handler handler_of() {
   made.message = Message::descriptor();
   if constexpr (!std::is_void_v<reply_of<Actor, Message>>)
     made.reply = reply_of<Actor, Message>::descriptor();
-  made.is_read = requires(const Actor& reader, const Message& message) {
-    reader.on(message);
-  };
+  made.is_read = is_read<Actor, Message>;
   made.run = run_handler<Actor, Message>;
   return made;
 }

@@ -23,6 +23,12 @@ inline constexpr size_t turn_letter_bytes = size_t{1} << 20;
 inline constexpr std::chrono::seconds turn_timeout{5};
 /// A repeat within this time finds its receipt.
 inline constexpr std::chrono::minutes receipt_life{10};
+/// Then a call that has not had its turn is refused. Its receipt is looked up
+/// only at its turn, and so is kept this much longer.
+inline constexpr std::chrono::minutes longest_wait{1};
+/// The first byte of a call's id. It keeps users' keys and callers' ids apart.
+inline constexpr char user_id_mark = 'k';
+inline constexpr char generated_id_mark = 'g';
 /// Bodies of sessions, entries and pages are closed at this size.
 inline constexpr size_t part_bytes = size_t{1} << 20;
 /// Of Counters and BackupPart.

@@ -22,9 +22,15 @@ std::string_view without_package(std::string_view name) {
 }
 
 std::string declared_type(const google::protobuf::FieldDescriptor& field) {
-  const auto* label = field.is_repeated()   ? "repeated "
-                      : field.is_required() ? "required "
-                                            : "";
+  // The name of a map's entry follows that of its field.
+  if (field.is_map())
+    return "map<" + declared_type(*field.message_type()->map_key()) + ", "
+           + declared_type(*field.message_type()->map_value()) + '>';
+  // Of several stored fields in a oneof, all but one would vanish.
+  const auto* label = field.is_repeated()                        ? "repeated "
+                      : field.is_required()                      ? "required "
+                      : field.real_containing_oneof() != nullptr ? "oneof "
+                                                                 : "";
   if (const auto* message = field.message_type())
     return label + message->full_name();
   if (const auto* choices = field.enum_type())

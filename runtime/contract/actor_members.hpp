@@ -10,7 +10,7 @@
 // A program takes one of these commands, and its settings from variables:
 //
 //   serve                                 runs a member
-//   check                                 fails if it would misread the data
+//   check SHARD...                        fails if it would misread their data
 //   call ACTOR MESSAGE JSON KEY           KEY may be empty
 //   show ACTOR
 //   letters list|retry|drop ACTOR         ACTOR may be empty
@@ -28,6 +28,8 @@ inline constexpr const char* layout_file = "layout";
 inline constexpr const char* shard_variable = "ACTORS_SHARD";
 /// The ids of the shards' logs, with commas. Unset during the founding.
 inline constexpr const char* logs_variable = "ACTORS_LOGS";
+/// Of the volume, in MiB.
+inline constexpr const char* size_variable = "ACTORS_SIZE";
 /// The members' secret, from which their CA follows, and the callers'.
 inline constexpr const char* key_variable = "ACTORS_KEY";
 inline constexpr const char* token_variable = "ACTORS_TOKEN";

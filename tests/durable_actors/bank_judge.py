@@ -117,10 +117,14 @@ def balances_of(service):
 
 
 def check_sum(service):
-    """Of a restored bank. Its last transfers may still be on their way."""
-    _await(
-        lambda: sum(balances_of(service).values()) == len(KEYS) *
-        OPENING_BALANCE, "the bank's sum has changed")
+    """Of a restored bank. Its last transfers may still be on their way, so a
+    right sum must also last."""
+    sums = collections.deque(maxlen=20)
+
+    def is_steady():
+        sums.append(sum(balances_of(service).values()))
+        return sums.count(len(KEYS) * OPENING_BALANCE) == sums.maxlen
+    _await(is_steady, "the bank's sum has changed")
 
 
 def _await(condition, problem):

@@ -146,12 +146,10 @@ def by_handle(url, verb, actors, in_flight, calls):
 
 
 def bare_log(in_flight, seconds):
-    text = subprocess.check_output([
+    figures = json.loads(subprocess.check_output([
         BIN / "agora-load", "log", "--members=3", f"--outstanding={in_flight}",
-        "--size=256", f"--seconds={seconds}s"], text=True)
-    return [
-        float(re.search(rf"{name}=([\d.]+)", text)[1]) * factor
-        for name, factor in (("per_second", 1), ("p50_ms", 1000))]
+        "--size=256", f"--seconds={seconds}s"], stderr=subprocess.DEVNULL))
+    return figures["entries_per_second"], figures["p50_ms"] * 1000
 
 
 def compare_rates(options):

@@ -85,6 +85,16 @@ TEST_F(ActorsOperatorTest, ServiceWithHalfARestoreDoesNotServe) {
   EXPECT_EQ(deploy(json_object{{"restore", true}}), 409);
 }
 
+TEST_F(ActorsOperatorTest, RestoreIntoALogThatIsGoneDoesNotServe) {
+  ASSERT_EQ(deploy(json_object{{"restore", true}}), 200);
+  log = "founded again";
+  cluster.run_for(1min);
+  EXPECT_NE(api.get("/services/bank")["refusal"].text(), "");
+  EXPECT_EQ(api.request("POST", "/restored/bank").status, 409);
+  cluster.run_for(1min);
+  EXPECT_THAT(logs_at_start, testing::Each(""));
+}
+
 TEST_F(ActorsOperatorTest, RefusesSettingsThatWouldLoseData) {
   ASSERT_EQ(deploy(), 200);
   for (const auto& change :

@@ -10,7 +10,7 @@ std::vector<durable::actor_type> types_of(version which) {
   if (which == version::second)
     return {accounts(), counter_type<Double>{"counter"}, relays()};
   // It would read accounts as counters.
-  return {counter_type<>{"account"}, relays()};
+  return {counter_type<>{"account"}, counters(), relays()};
 }
 
 } // namespace probes

@@ -36,6 +36,10 @@ struct counter : durable::actor<Count> {
   agora::status on(const Fail& failure) {
     state.set_value(-1);
     send<counter>(key(), Clear{});
+    if (failure.way() == Fail::CUT_TEXT) {
+      state.set_name("\xc3");
+      return {};
+    }
     if (failure.way() == Fail::THROW)
       throw std::runtime_error{"the ledger is torn"};
     if (failure.way() == Fail::HANG)

@@ -80,14 +80,14 @@ public:
 };
 
 TEST_F(ShardTest, KeyActsOnceForTenMinutesAndThenExpires) {
-  service.run_for(9min + 50s);
+  service.run_for(10min + 50s);
   EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
   service.run_for(10min);
   EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
   EXPECT_THAT(answer("counter/a", probes::Clear{}, "first"),
               HasSubstr("used for another message"));
   EXPECT_EQ(answer("counter/b", probes::Increment{}, "first"), "value: 1");
-  service.run_for(20s);
+  service.run_for(80s);
   EXPECT_EQ(stored_receipts(), 1U);
   EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 2");
 }
@@ -119,6 +119,39 @@ TEST_F(ShardTest, FailedTurnLeavesNoStateAndNoMessage) {
             "handler_failed: the handler has thrown: the ledger is torn");
   EXPECT_EQ(service.settle(), 0U);
   EXPECT_EQ(answer("counter/a", probes::Read{}), "value: 1");
+}
+
+TEST_F(ShardTest, StateThatCouldNotBeReadAgainIsNotStored) {
+  probes::Fail failure;
+  failure.set_way(probes::Fail::CUT_TEXT);
+  EXPECT_THAT(answer("counter/a", failure), HasSubstr("no UTF-8"));
+  EXPECT_EQ(answer("counter/a", probes::Increment{}), "value: 1");
+}
+
+TEST_F(ShardTest, ReceiptsAndLettersKeepToTheirShareOfTheVolume) {
+  service.internals().settings.share_bytes = 20;
+  service.upgrade(probes::types_of(version::first));
+  EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
+  EXPECT_THAT(answer("counter/a", probes::Increment{}, "second"),
+              HasSubstr("limit_reached: the receipts"));
+  EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
+  for (int i = 0; i < 3; ++i)
+    EXPECT_EQ(answer("relay/a", remind(5s)), "");
+  EXPECT_THAT(answer("relay/a", remind(5s)), HasSubstr("limit_reached"));
+  service.run_for(11min);
+  EXPECT_EQ(answer("counter/a", probes::Increment{}, "second"), "value: 2");
+  EXPECT_EQ(answer("relay/a", remind(5s)), "");
+}
+
+TEST_F(ShardTest, ProgramMustHaveTheTypesOfStoredActors) {
+  answer("account/a", deposit_of(9));
+  auto check = [&](const shards::actor_types& types) {
+    return describe(shards::check_upgrade(
+      std::bind_front(&test_actors::core::ask_and_run, &service.internals()),
+      **shards::program_schema::read(shards::schema_of(types)), {0}));
+  };
+  EXPECT_EQ(check({accounts()}), "none");
+  EXPECT_THAT(check({counters()}), HasSubstr("lacks the type account"));
 }
 
 TEST_F(ShardTest, EmptyStateIsNotStored) {

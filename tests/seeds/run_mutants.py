@@ -124,7 +124,7 @@ def main():
         print(patch.stem, "seed " + ": ".join(failure) if failure else "MISSED",
               sep=": ", flush=True)
     print(f"{len(patches) - missed} caught, {missed} missed")
-    return 1 if missed else 0
+    return 1 if missed or not patches else 0
 
 
 if __name__ == "__main__":

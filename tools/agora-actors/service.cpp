@@ -4,6 +4,7 @@
 
 #include "runtime/contract/actor_members.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
@@ -54,6 +55,7 @@ json_value service::to_record() const {
                      {"former", former},
                      {"logs", to_json_array(logs)},
                      {"awaitsRestore", awaits_restore},
+                     {"loadingLogs", to_json_array(loading_logs)},
                      {"release", release},
                      {"refusal", refusal}};
 }
@@ -74,7 +76,15 @@ result<service> service::from_record(const std::string& text) {
                  .refusal = stored["refusal"].text()};
   for (const auto& log : stored["logs"].items())
     loaded.logs.push_back(log.text());
+  for (const auto& log : stored["loadingLogs"].items())
+    loaded.loading_logs.push_back(log.text());
   return loaded;
+}
+
+bool is_down(const durable::owned_report& app) {
+  return app.is == durable::verdict::failed
+         && std::ranges::none_of(app.instances,
+                                 &durable::instance_report::is_available);
 }
 
 result<json_value> changed_settings(const json_value& before,
@@ -97,10 +107,6 @@ result<json_value> changed_settings(const json_value& before,
   if (after["shards"].integer() != before["shards"].integer())
     return refuse("shards: the service has " + to_json(before["shards"])
                   + ", and that cannot change");
-  for (const auto* key : {"members", "size"})
-    if (after[key].number() < before[key].number())
-      return refuse(std::string{key} + ": the service has "
-                    + to_json(before[key]) + ", and that cannot shrink");
   return after;
 }
 

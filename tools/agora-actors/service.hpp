@@ -25,6 +25,8 @@ struct service {
   std::vector<std::string> logs = {};
   /// The founding waits until the admin tool has loaded a backup.
   bool awaits_restore = false;
+  /// The logs that get the backup. A lost volume would be founded again, empty.
+  std::vector<std::string> loading_logs = {};
   /// Counts the programs that were given.
   int64_t release = 0;
   /// Why the last one was not taken.
@@ -52,6 +54,9 @@ struct service {
   /// @param apps By shard.
   json_value check_job(const std::vector<durable::owned_report>& apps) const;
 };
+
+/// Whether a shard is known to lack a majority.
+bool is_down(const durable::owned_report& app);
 
 /// `before` with the settings of a request.
 /// @returns errc::invalid_argument, naming the key.

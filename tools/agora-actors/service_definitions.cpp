@@ -61,7 +61,7 @@ void add_layout_by_ports(const service& actors, uint32_t own, json_value& app) {
 
 /// What the app and the job both have.
 json_value task_of(const service& actors, const json_value& program,
-                   const char* verb, json_value env) {
+                   json_array words, json_value env) {
   json_value task
     = json_object{{"network", actors.is_secure ? "cluster" : "host"}};
   if (actors.is_secure)
@@ -71,21 +71,24 @@ json_value task_of(const service& actors, const json_value& program,
   if (!program["user"].is_null())
     task.set("user", program["user"]);
   task.set("env", std::move(env));
-  if (program["image"].is_null())
-    return task.set("args", json_array{program["path"], verb});
+  if (program["image"].is_null()) {
+    words.insert(words.begin(), program["path"]);
+    return task.set("args", std::move(words));
+  }
   const json_object entrypoint{{"key", "entrypoint"},
                                {"value", program["path"]}};
   const json_object docker{{"parameters", json_array(1, entrypoint)}};
   return task.set("image", program["image"])
     .set("container", json_object{{"docker", docker}})
-    .set("args", json_array(1, verb));
+    .set("args", std::move(words));
 }
 
 } // namespace
 
 json_value service::app(uint32_t shard) const {
   json_value env
-    = json_object{{contract::shard_variable, std::to_string(shard)}};
+    = json_object{{contract::shard_variable, std::to_string(shard)},
+                  {contract::size_variable, to_json(wanted["size"])}};
   if (!logs.empty())
     env.set(contract::logs_variable, join_words(logs, ","));
   // A member without a majority is not ready, but killing it would not help.
@@ -100,7 +103,8 @@ json_value service::app(uint32_t shard) const {
   } else {
     check.set("portIndex", 2);
   }
-  auto definition = task_of(*this, program, "serve", std::move(env));
+  auto definition
+    = task_of(*this, program, json_array(1, "serve"), std::move(env));
   // The agents of `agorad local`, which has no security, share their hostname.
   if (is_secure)
     definition.set("constraints",
@@ -121,6 +125,10 @@ json_value
 service::check_job(const std::vector<durable::owned_report>& apps) const {
   // Each other value makes the job run once more.
   json_value env = json_object{{"RELEASE", std::to_string(release)}};
+  json_array words(1, "check");
+  for (size_t shard = 0; shard < apps.size(); ++shard)
+    if (!is_down(apps[shard]))
+      words.emplace_back(std::to_string(shard));
   std::string layout;
   for (const auto& app : apps) {
     layout += "\nshard ";
@@ -132,7 +140,7 @@ service::check_job(const std::vector<durable::owned_report>& apps) const {
   // It needs the members' secret, and their role is not that of jobs.
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets a variable.
   const auto* tenant = std::getenv("MARATHON_APP_TENANT");
-  return task_of(*this, candidate, "check", std::move(env))
+  return task_of(*this, candidate, std::move(words), std::move(env))
     .set("id", check_id())
     .set("role", tenant != nullptr && *tenant != '\0' ? tenant : "services")
     .set("once", true)

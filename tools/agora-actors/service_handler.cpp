@@ -14,12 +14,21 @@ void require(const status& done) {
     throw std::runtime_error{text_of(done)};
 }
 
+namespace {
+
+/// The leader's view of a member that it reaches, or null.
+json_value connected_member(const shard_sight& sight, uint32_t number) {
+  for (const auto& member : sight.status["members"].items())
+    if (member["instance"].integer() == number
+        && member["is_connected"].is_true())
+      return member;
+  return {};
+}
+
+} // namespace
+
 bool is_voting(const shard_sight& sight, uint32_t number) {
-  return std::ranges::any_of(
-    sight.status["members"].items(), [&](const json_value& member) {
-      return member["instance"].integer() == number && member["votes"].is_true()
-             && member["is_connected"].is_true();
-    });
+  return connected_member(sight, number)["votes"].is_true();
 }
 
 void service_handler::save() const {
@@ -60,12 +69,7 @@ void service_handler::release(json_value program) const {
   auto reports = apps();
   // A program that is down cannot be asked, and must be replaceable. A member
   // also checks the schema itself, before it leads.
-  auto is_down = std::ranges::any_of(reports, [](const owned_report& app) {
-    return app.is == verdict::failed
-           && std::ranges::none_of(app.instances,
-                                   &durable::instance_report::is_available);
-  });
-  if (actors.logs.empty() || is_down) {
+  if (actors.logs.empty() || std::ranges::all_of(reports, is_down)) {
     actors.program = std::move(program);
     return;
   }
@@ -75,10 +79,19 @@ void service_handler::release(json_value program) const {
 
 void service_handler::end_founding() const {
   auto& actors = watched.stored;
-  if (actors.awaits_restore || !is_complete())
+  if (!is_complete())
     return;
+  std::vector<std::string> logs;
+  logs.reserve(watched.shards.size());
   for (const auto& sight : watched.shards)
-    actors.logs.push_back(sight.status["log"].text());
+    logs.push_back(sight.status["log"].text());
+  if (!actors.loading_logs.empty() && logs != actors.loading_logs) {
+    actors.refusal = "a volume was lost during the restore; repeat that";
+    actors.awaits_restore = true;
+  } else if (actors.awaits_restore && !actors.loading_logs.empty()) {
+    return;
+  }
+  (actors.awaits_restore ? actors.loading_logs : actors.logs) = std::move(logs);
   save();
 }
 
@@ -122,12 +135,14 @@ void service_handler::replace_dead_member(uint32_t shard,
   auto& sight = watched.shards[shard];
   auto before = std::exchange(sight.unavailable_since, {});
   for (const auto& member : app.instances) {
+    // One that is connected may be amid a long copy of the state.
     if (member.is_available || !member.number
-        || is_voting(sight, *member.number))
+        || !connected_member(sight, *member.number).is_null())
       continue;
     auto& since = sight.unavailable_since[member.key]
       = before.contains(member.key) ? before[member.key] : cluster.now();
-    auto may_go = actors.members() > 1;
+    // During the founding, an empty first member would found a second log.
+    auto may_go = actors.members() > 1 && !actors.logs.empty();
     for (uint32_t other = 0; other < actors.members(); ++other)
       may_go = may_go && (other == *member.number || is_voting(sight, other));
     const std::chrono::seconds patience{

@@ -24,6 +24,13 @@ status check_service_id(const std::string& id) {
                          "lower-case letters and digits with '-' between them");
 }
 
+/// Whether no further member has ever joined, as when none has found a machine.
+bool is_alone(const watched_service& watched) {
+  return std::ranges::all_of(watched.shards, [](const shard_sight& sight) {
+    return sight.leader == 0 && sight.status["members"].items().size() == 1;
+  });
+}
+
 class actors_scheduler : public scheduler {
 public:
   explicit actors_scheduler(context& cluster) : cluster_(cluster) {
@@ -98,6 +105,8 @@ private:
   }
 
   static response restored(const service_handler& handler) {
+    if (const auto& refusal = handler.watched.stored.refusal; !refusal.empty())
+      return error_response(409, refusal);
     if (std::exchange(handler.watched.stored.awaits_restore, false))
       handler.save();
     return show(handler);
@@ -137,6 +146,10 @@ private:
     auto wanted = program ? changed_settings(actors.wanted, *body) : program;
     if (!wanted)
       return error_response(400, text_of(wanted.error()));
+    if ((*wanted)["members"].integer() < actors.members()
+        && !is_alone(found->second))
+      return error_response(
+        400, "members: the others have votes, so their number cannot shrink");
     actors.wanted = std::move(*wanted);
     if (auto bad = is_new ? check_room(actors) : status{})
       return error_response(409, text_of(bad));

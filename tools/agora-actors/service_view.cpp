@@ -55,7 +55,7 @@ std::pair<const char*, std::string> state_of(const service_handler& handler) {
       return {"pending", app.id + ": " + app.message};
   if (!handler.is_complete())
     return {"pending", "not all members vote yet"};
-  if (actors.awaits_restore)
+  if (actors.awaits_restore && !actors.loading_logs.empty())
     return {"awaits-restore", "`agora actors deploy --restore` has not ended"};
   return {actors.logs.empty() ? "pending" : "ready", ""};
 }

@@ -21,11 +21,11 @@ void call_router::ask(asked what, time_point now) {
       answer_with(fail(errc::limit_reached, "too many calls are open")));
   request.set_number(++last_number_);
   auto has_own_id = request.has_call() && !request.call().has_id();
-  // The first byte keeps users' keys and these ids apart.
+
   if (request.has_call())
-    request.mutable_call()->set_id(has_own_id ? 'g' + id_prefix_
-                                                  + std::to_string(last_number_)
-                                              : 'k' + request.call().id());
+    request.mutable_call()->set_id(
+      has_own_id ? generated_id_mark + id_prefix_ + std::to_string(last_number_)
+                 : user_id_mark + request.call().id());
   auto bytes = request.ByteSizeLong();
   open_bytes_ += bytes;
   open_.emplace_hint(
@@ -56,7 +56,7 @@ void call_router::take_reply(session_number from, Reply& reply) {
     return;
   auto& request = found->second;
   // An earlier attempt may have acted, so the refusal is not the call's answer.
-  if (reply.is_refusal() && request.attempts > 1
+  if (!reply.answer().is_final() && request.attempts > 1
       && request.what.request.has_call()) {
     obstacle_ = failure_of(reply.answer());
     if (request.sent_to.first == from)

@@ -30,9 +30,18 @@ status check_facts(const program_schema& schema, const std::string& entry) {
   Entry stored;
   stored.ParseFromString(entry);
   schema_facts facts;
-  for (const auto& record : stored.changes())
+  Counters counters;
+  for (const auto& record : stored.changes()) {
     if (record.key().starts_with(keys::facts))
       facts[record.key().substr(keys::facts.size())] = record.value();
+    if (record.key() == keys::counters)
+      counters.ParseFromString(record.value());
+  }
+  // Under another name, they would all seem empty.
+  for (const auto& [type, count] : counters.actors())
+    if (count > 0 && !schema.find_type(type))
+      return fail(errc::version_mismatch, "this program lacks the type " + type
+                                            + ", of which actors are stored");
   return schema.check_against(facts);
 }
 
@@ -120,10 +129,13 @@ status load_backup(const asker& ask, const program_schema& schema,
 }
 
 status check_upgrade(const asker& ask, const program_schema& schema,
-                     uint32_t shards) {
-  Request request;
-  request.set_list_facts(true);
-  auto stored = ask(for_each_shard(shards, request));
+                     const std::vector<uint32_t>& shards) {
+  std::vector<Request> requests(shards.size());
+  for (size_t i = 0; i < shards.size(); ++i) {
+    requests[i].set_shard(shards[i]);
+    requests[i].set_list_facts(true);
+  }
+  auto stored = ask(std::move(requests));
   if (!stored)
     return stored.error();
   for (const auto& entry : *stored)

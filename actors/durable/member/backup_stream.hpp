@@ -33,6 +33,6 @@ status load_backup(const asker& ask, const program_schema& schema,
 /// Whether a new program may replace the one that serves.
 /// @returns errc::version_mismatch.
 status check_upgrade(const asker& ask, const program_schema& schema,
-                     uint32_t shards);
+                     const std::vector<uint32_t>& shards);
 
 } // namespace agora::shards

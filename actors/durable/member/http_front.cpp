@@ -45,10 +45,15 @@ http_response json_with(int status, std::string body) {
   return {status, {{"Content-Type", "application/json"}}, std::move(body)};
 }
 
-http_response response_to(const status& failure) {
-  return json_with(http_status_of(code_of(failure)),
-                   to_json(json_object{{"code", to_string(code_of(failure))},
-                                       {"message", text_of(failure)}}));
+/// @param is_final See Answer.
+http_response response_to(const status& failure, bool is_final = false) {
+  auto code = code_of(failure);
+  // A client must repeat that under the same key, as after any 503.
+  auto is_busy = !is_final && code == errc::limit_reached;
+  return json_with(is_busy ? 503 : http_status_of(code),
+                   to_json(json_object{{"code", to_string(code)},
+                                       {"message", text_of(failure)},
+                                       {"final", is_final}}));
 }
 
 result<json_call> read_call(const program_schema& schema,
@@ -103,7 +108,7 @@ call_handler(schema_ptr schema, caller_actor caller,
                  type = std::move(call->reply)](const Answer& answer) {
       auto failure = failure_of(answer);
       reply->send(failure
-                    ? response_to(failure)
+                    ? response_to(failure, answer.is_final())
                     : json_with(200, schema->to_json(type, answer.body())));
       --*open_calls;
     };

@@ -5,6 +5,7 @@
 #include "actors/durable/caller/service_url.hpp"
 #include "actors/durable/member/http_front.hpp"
 #include "actors/durable/rules.hpp"
+#include "runtime/base/digits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/json/json_value.hpp"
 
@@ -139,8 +140,12 @@ status member_commands::run(std::span<const std::string> words) const {
     return show_actor(*this, words[1]);
   if (is("letters", 2))
     return handle_dead_letters(*this, words[1], words[2]);
-  if (is("check", 0))
-    return check_upgrade(ask, schema, shards);
+  if (words[0] == "check") {
+    std::vector<uint32_t> asked_shards;
+    for (const auto& word : words.subspan(1))
+      asked_shards.push_back(leading_number<uint32_t>(word));
+    return check_upgrade(ask, schema, asked_shards);
+  }
   if (is("backup", 0))
     return write_backup(ask, shards, std::random_device{}(), write_bytes);
   if (is("restore", 0))

@@ -76,6 +76,8 @@ result<member_settings> read_member_settings() {
   settings.shard.shard
     = leading_number<uint32_t>(variable(contract::shard_variable));
   settings.shard.logs = split_words(variable(contract::logs_variable), ",");
+  if (auto mib = leading_number<uint64_t>(variable(contract::size_variable)))
+    settings.shard.share_bytes = (mib << 20) / 8;
   settings.instance = leading_number<uint32_t>(variable("AGORA_INSTANCE"));
   settings.data = in_sandbox(contract::volume_path) + "/shard";
   if (auto bad = read_layout(settings))

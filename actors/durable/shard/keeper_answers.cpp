@@ -49,18 +49,30 @@ void answer_join(keeper_ptr self, const Join& join,
       });
 }
 
-void freeze_backup(keeper_ptr self, uint64_t id, const answer_sender& answer) {
-  self->request(self->state.beside.log, log_timeout, freeze_state{})
+/// A deposed leader may not know it yet, and its successor holds nothing.
+void confirm_backup(keeper_ptr self, uint64_t id, const frozen_state& frozen,
+                    const answer_sender& answer) {
+  self->request(self->state.beside.log, log_timeout, read_barrier{})
     .then(
-      [self, id, answer](frozen_state& frozen) {
+      [self, id, frozen, answer](uint64_t) {
         auto& state = self->state;
         if (!state.leader || !state.leader->end_hold(id))
           return answer(
             fail(errc::conflict, "a shard has gone on before all had paused"));
-        state.backup
-          = {id, std::move(frozen), self->clock().now() + backup_patience};
+        state.backup = {id, frozen, self->clock().now() + backup_patience};
         schedule_flush(self);
         answer({});
+      },
+      [answer](const caf::error& why) {
+        answer(why);
+      });
+}
+
+void freeze_backup(keeper_ptr self, uint64_t id, const answer_sender& answer) {
+  self->request(self->state.beside.log, log_timeout, freeze_state{})
+    .then(
+      [self, id, answer](const frozen_state& frozen) {
+        confirm_backup(self, id, frozen, answer);
       },
       [answer](const caf::error& why) {
         answer(why);

@@ -17,11 +17,11 @@ constexpr int letters_at_once = 1'000;
 } // namespace
 
 letter_table::letter_table(shard_state& state, Counters& counters,
-                           uint32_t shard, size_t shards, uint64_t limit)
+                           uint32_t shard, size_t shards, limits most)
   : state_(state),
     counters_(counters),
     shard_(shard),
-    limit_(limit),
+    most_(most),
     outboxes_(shards) {
   counters_.mutable_received()->Resize(static_cast<int>(shards), 0);
 }
@@ -29,12 +29,16 @@ letter_table::letter_table(shard_state& state, Counters& counters,
 uint64_t letter_table::room() const {
   auto fullest
     = std::max(counters_.waiting() + counters_.dead(), counters_.outgoing());
-  return limit_ - std::min(fullest, limit_);
+  if (std::max(counters_.waiting_bytes(), counters_.outgoing_bytes())
+      >= most_.bytes)
+    return 0;
+  return most_.letters - std::min(fullest, most_.letters);
 }
 
 void letter_table::store_here(Letter letter, uint64_t now_ms) {
   counters_.set_last_letter(counters_.last_letter() + 1);
   counters_.set_waiting(counters_.waiting() + 1);
+  counters_.set_waiting_bytes(counters_.waiting_bytes() + letter.body().size());
   letter.set_number(counters_.last_letter());
   auto key = numbered(keys::inbox, letter.number());
   if (auto due = letter.due_ms(); due > now_ms) {
@@ -53,6 +57,8 @@ void letter_table::send(Letter letter, uint64_t now_ms) {
     return store_here(std::move(letter), now_ms);
   counters_.set_last_letter(counters_.last_letter() + 1);
   counters_.set_outgoing(counters_.outgoing() + 1);
+  counters_.set_outgoing_bytes(counters_.outgoing_bytes()
+                               + letter.body().size());
   letter.set_number(counters_.last_letter());
   if (!outboxes_[to].oldest)
     outboxes_[to].oldest = letter.number();
@@ -63,7 +69,8 @@ void letter_table::send(Letter letter, uint64_t now_ms) {
 status letter_table::receive(Delivery delivery, uint64_t now_ms) {
   // Outgoing letters do not count, or two full shards would wait for each
   // other.
-  if (counters_.waiting() + counters_.dead() >= limit_)
+  if (counters_.waiting() + counters_.dead() >= most_.letters
+      || counters_.waiting_bytes() >= most_.bytes)
     return fail(errc::limit_reached, "the shard has too many letters");
   auto from = static_cast<int>(delivery.from());
   for (auto& letter : *delivery.mutable_letters()) {
@@ -115,15 +122,19 @@ std::vector<stored_letter> letter_table::take_due(uint64_t now_ms,
   return due;
 }
 
-void letter_table::remove(const std::string& key) {
+void letter_table::remove(const stored_letter& taken) {
   counters_.set_waiting(counters_.waiting() - 1);
-  taken_timers_.erase(key);
-  state_.erase(key);
+  counters_.set_waiting_bytes(counters_.waiting_bytes()
+                              - taken.letter.body().size());
+  taken_timers_.erase(taken.key);
+  state_.erase(taken.key);
 }
 
 void letter_table::bury(stored_letter failed, const std::string& failure) {
-  remove(failed.key);
+  remove(failed);
   counters_.set_dead(counters_.dead() + 1);
+  counters_.set_waiting_bytes(counters_.waiting_bytes()
+                              + failed.letter.body().size());
   failed.letter.set_failure(failure);
   state_.put(numbered(keys::dead, failed.letter.number()),
              failed.letter.SerializeAsString(), true);
@@ -138,6 +149,8 @@ void letter_table::settle(const Settle& settle, uint64_t now_ms) {
     state_.erase(std::move(key));
     counters_.set_dead(counters_.dead() - 1);
     auto letter = state_.parse<Letter>(*stored);
+    counters_.set_waiting_bytes(counters_.waiting_bytes()
+                                - letter.body().size());
     letter.clear_failure();
     if (settle.retries())
       store_here(std::move(letter), now_ms);
@@ -166,13 +179,14 @@ Delivery letter_table::head_of_outbox(uint32_t to, uint64_t last) {
   return head;
 }
 
-void letter_table::delivered(uint32_t to,
-                             const std::vector<uint64_t>& numbers) {
-  for (auto number : numbers) {
-    state_.erase(numbered(numbered(keys::outbox, to), number));
-    outboxes_[to].delivered = number;
+void letter_table::delivered(uint32_t to, const Delivery& head) {
+  for (const auto& letter : head.letters()) {
+    state_.erase(numbered(numbered(keys::outbox, to), letter.number()));
+    outboxes_[to].delivered = letter.number();
+    counters_.set_outgoing(counters_.outgoing() - 1);
+    counters_.set_outgoing_bytes(counters_.outgoing_bytes()
+                                 - letter.body().size());
   }
-  counters_.set_outgoing(counters_.outgoing() - numbers.size());
 }
 
 void letter_table::list(std::string_view prefix, std::string_view actor,

@@ -20,9 +20,14 @@ struct stored_letter {
 /// committed with the turn that has caused it.
 class letter_table {
 public:
-  /// @param limit For the waiting and dead letters, and for the outgoing ones.
+  /// For the waiting and dead letters, and for the outgoing ones.
+  struct limits {
+    uint64_t letters = 0;
+    uint64_t bytes = 0;
+  };
+
   letter_table(shard_state& state, Counters& counters, uint32_t shard,
-               size_t shards, uint64_t limit);
+               size_t shards, limits most);
 
   /// How many more letters a turn may send.
   uint64_t room() const;
@@ -43,7 +48,7 @@ public:
   }
 
   /// Removes a letter of take_due(), whose turn has succeeded.
-  void remove(const std::string& key);
+  void remove(const stored_letter& taken);
 
   /// Makes it a dead letter instead.
   void bury(stored_letter failed, const std::string& failure);
@@ -54,7 +59,7 @@ public:
   Delivery head_of_outbox(uint32_t to, uint64_t last);
 
   /// That shard has committed these letters of head_of_outbox().
-  void delivered(uint32_t to, const std::vector<uint64_t>& numbers);
+  void delivered(uint32_t to, const Delivery& head);
 
   /// Adds the letters below `prefix` for `actor`, or for all if that is empty.
   void list(std::string_view prefix, std::string_view actor, ActorView& into);
@@ -72,7 +77,7 @@ private:
   shard_state& state_;
   Counters& counters_;
   uint32_t shard_;
-  uint64_t limit_;
+  limits most_;
   std::vector<outbox> outboxes_;
   /// Scans go on from these keys, and so pass no erased one.
   std::string inbox_from_;

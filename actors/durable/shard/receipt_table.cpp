@@ -11,6 +11,8 @@ namespace agora::shards {
 
 namespace {
 
+constexpr auto period_length = receipt_life + longest_wait;
+
 std::string receipt_key(uint64_t period, const waiting_turn& call) {
   return store_keys::numbered(keys::receipts, period) + call.actor() + '\0'
          + call.call_id;
@@ -24,7 +26,7 @@ uint32_t fingerprint_of(const waiting_turn& call) {
 
 receipt_table::receipt_table(shard_state& state, Counters& counters,
                              time_point now)
-  : state_(state), counters_(counters), period_ends_at_(now + receipt_life) {
+  : state_(state), counters_(counters), period_ends_at_(now + period_length) {
   // nop
 }
 
@@ -38,8 +40,11 @@ std::optional<Answer> receipt_table::find(const waiting_turn& call) {
   auto receipt = state_.parse<Receipt>(*stored);
   if (receipt.fingerprint() == fingerprint_of(call))
     return std::move(*receipt.mutable_answer());
-  return answer_with(fail(errc::invalid_argument,
-                          "this idempotency key was used for another message"));
+  auto misuse
+    = answer_with(fail(errc::invalid_argument,
+                       "this idempotency key was used for another message"));
+  misuse.set_is_final(true);
+  return misuse;
 }
 
 std::string receipt_table::add(const waiting_turn& call, const Answer& answer) {
@@ -47,6 +52,9 @@ std::string receipt_table::add(const waiting_turn& call, const Answer& answer) {
   receipt.set_fingerprint(fingerprint_of(call));
   *receipt.mutable_answer() = answer;
   auto key = receipt_key(counters_.receipt_period(), call);
+  if (call.call_id[0] == user_id_mark)
+    counters_.set_receipt_bytes(counters_.receipt_bytes() + key.size()
+                                + receipt.ByteSizeLong());
   state_.put(key, receipt.SerializeAsString(), true);
   return key;
 }
@@ -60,7 +68,8 @@ void receipt_table::release(std::string key) {
 }
 
 void receipt_table::end_period(time_point now) {
-  period_ends_at_ = now + receipt_life;
+  period_ends_at_ = now + period_length;
+  counters_.set_receipt_bytes(0);
   Change expired;
   expired.set_key(std::string{keys::receipts});
   expired.set_until(

@@ -9,7 +9,7 @@
 namespace agora::shards {
 
 /// The answers of calls that may be repeated. They lie in periods, of which the
-/// last two are kept. A period ends only when one leader has seen receipt_life
+/// last two are kept. A period ends only when one leader has seen all
 /// of it on its steady clock, so no wrong clock lets a receipt expire early.
 class receipt_table {
 public:

@@ -31,7 +31,7 @@ shard_machine::shard_machine(shard_settings settings, schema_ptr schema,
     counters_(state_.parse<Counters>(
       state_.get(std::string{keys::counters}).value_or(""))),
     letters_(state_, counters_, settings_.shard, settings_.shards,
-             settings_.letters_limit),
+             {settings_.letters_limit, settings_.share_bytes}),
     receipts_(state_, counters_, now.steady),
     commits_(counters_.last_letter()),
     couriers_(settings_.shards) {
@@ -93,13 +93,12 @@ void shard_machine::committed(uint64_t index) {
 void shard_machine::send_letters(shard_time now, shard_orders& orders) {
   for (uint32_t to = 0; to < couriers_.size(); ++to) {
     auto& carrier = couriers_[to];
-    if (!carrier.numbers.empty() || carrier.retry_at > now.steady)
+    if (!carrier.letters.letters().empty() || carrier.retry_at > now.steady)
       continue;
     auto head = letters_.head_of_outbox(to, commits_.last_committed_letter());
     if (head.letters().empty())
       continue;
-    for (const auto& letter : head.letters())
-      carrier.numbers.push_back(letter.number());
+    carrier.letters = head;
     head.set_from(settings_.shard);
     head.set_log(settings_.logs[settings_.shard]);
     auto& request = orders.deliveries.emplace_back();
@@ -110,13 +109,13 @@ void shard_machine::send_letters(shard_time now, shard_orders& orders) {
 
 void shard_machine::delivery_ended(uint32_t shard, bool has_arrived,
                                    shard_time now) {
-  auto numbers = std::exchange(couriers_[shard].numbers, {});
+  auto head = std::exchange(couriers_[shard].letters, {});
   // The receiver's part of a backup may be frozen already, and lack them.
   if (!has_arrived || hold_) {
     couriers_[shard].retry_at = now.steady + delivery_retry_pause;
     return;
   }
-  letters_.delivered(shard, numbers);
+  letters_.delivered(shard, head);
   has_new_counters_ = true;
 }
 

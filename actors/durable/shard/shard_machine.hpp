@@ -19,6 +19,9 @@ struct shard_settings {
   size_t calls_limit = 16'384;
   size_t mailbox_limit = 4'096;
   uint64_t letters_limit = 1'000'000;
+  /// For the waiting letters, for the outgoing ones, and for each period's
+  /// receipts. So together they leave half of the volume.
+  uint64_t share_bytes = uint64_t{256} << 20;
 };
 
 struct shard_time {
@@ -94,8 +97,8 @@ private:
   };
 
   struct courier {
-    /// Of the letters that are on their way.
-    std::vector<uint64_t> numbers;
+    /// Those that are on their way.
+    Delivery letters;
     time_point retry_at;
   };
 
@@ -110,7 +113,9 @@ private:
   time_point next_wakeup(shard_time now) const;
 
   // shard_turns.cpp
-  status take_call(uint64_t session, Request& request);
+  status take_call(uint64_t session, Request& request, shard_time now);
+  std::optional<Answer> answer_without_turn(const waiting_turn& call,
+                                            shard_time now);
   bool takes_letters() const;
   void load_letters(shard_time now);
   std::optional<Batch> take_batch(shard_time now);

@@ -17,7 +17,7 @@ void shard_machine::take_request(uint64_t session, Request request,
     refusal = serves() ? fail(errc::conflict, "the service has data already")
                        : fail(errc::unreachable, "the service is not ready");
   } else if (request.has_call()) {
-    refusal = take_call(session, request);
+    refusal = take_call(session, request, now);
   } else if (hold_
              && (request.has_delivery() || request.has_settle()
                  || (request.has_hold() && request.hold() != hold_->backup))) {
@@ -32,11 +32,9 @@ void shard_machine::take_request(uint64_t session, Request request,
     if (state_.open_bytes() >= part_bytes)
       close_round();
   }
-  if (!refusal)
-    return;
-  refusals_.push_back(
-    reply_to(session, request.number(), answer_with(refusal)));
-  refusals_.back().reply.set_is_refusal(true);
+  if (refusal)
+    refusals_.push_back(
+      reply_to(session, request.number(), answer_with(refusal)));
 }
 
 Answer shard_machine::answer_member(Request& request, shard_time now) {
@@ -85,6 +83,9 @@ Answer shard_machine::inspect(const std::string& actor) {
 
 Answer shard_machine::list_facts() {
   Entry facts;
+  auto& counters = *facts.add_changes();
+  counters.set_key(std::string{keys::counters});
+  counters.set_value(counters_.SerializeAsString());
   state_.scan(keys::facts, {}, [&](auto key, auto value) {
     auto& fact = *facts.add_changes();
     fact.set_key(std::string{key});

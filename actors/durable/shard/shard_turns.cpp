@@ -19,7 +19,8 @@ constexpr int attempts_limit = 3;
 
 } // namespace
 
-status shard_machine::take_call(uint64_t session, Request& request) {
+status shard_machine::take_call(uint64_t session, Request& request,
+                                shard_time now) {
   auto& call = *request.mutable_call();
   if (auto bad = check_actor_name(call.actor()))
     return bad;
@@ -33,7 +34,7 @@ status shard_machine::take_call(uint64_t session, Request& request) {
                 "an idempotency key has 1 to 255 bytes");
   if (shard_of(call.actor(), settings_.shards) != settings_.shard)
     return fail(errc::wrong_cluster, call.actor() + " is of another shard");
-  waiting_turn turn{{}, session, request.number()};
+  waiting_turn turn{{}, session, request.number(), now.steady};
   auto& content = turn.content.letter;
   content.set_actor(std::move(*call.mutable_actor()));
   content.set_message((*handler)->message());
@@ -69,6 +70,22 @@ void shard_machine::load_letters(shard_time now) {
   }
 }
 
+std::optional<Answer>
+shard_machine::answer_without_turn(const waiting_turn& call, shard_time now) {
+  auto is_write = !call.call_id.empty();
+  if (auto first = is_write ? receipts_.find(call) : std::nullopt)
+    return first;
+  if (now.steady >= call.arrived_at + longest_wait)
+    return answer_with(
+      fail(errc::limit_reached, "the call has waited a minute for its turn"));
+  if (is_write && call.call_id[0] == user_id_mark
+      && counters_.receipt_bytes() >= settings_.share_bytes)
+    return answer_with(
+      fail(errc::limit_reached, "the receipts of idempotency keys fill their "
+                                "share of the volume; raise --size"));
+  return std::nullopt;
+}
+
 std::optional<Batch> shard_machine::take_batch(shard_time now) {
   if (!running_.empty() || commits_.bytes() >= queued_bytes)
     return std::nullopt;
@@ -83,12 +100,13 @@ std::optional<Batch> shard_machine::take_batch(shard_time now) {
       break;
     }
     std::erase_if(turns, [&](const waiting_turn& call) {
-      auto first = call.call_id.empty() ? std::nullopt : receipts_.find(call);
-      if (first) {
-        bytes += first->body().size();
-        commits_.add(reply_to(call.session, call.request, std::move(*first)));
+      auto answer
+        = call.is_letter() ? std::nullopt : answer_without_turn(call, now);
+      if (answer) {
+        bytes += answer->body().size();
+        commits_.add(reply_to(call.session, call.request, std::move(*answer)));
       }
-      return first.has_value();
+      return answer.has_value();
     });
     for (const auto& turn : turns) {
       auto& sent = *batch.add_turns();
@@ -151,8 +169,9 @@ void shard_machine::end_turn(Outcome outcome, shard_time now) {
   ++turns_;
   if (outcome.has_state())
     store_state(turn.actor(), outcome);
-  has_new_counters_
-    = has_new_counters_ || turn.is_letter() || !outcome.letters().empty();
+  has_new_counters_ = has_new_counters_ || turn.is_letter()
+                      || !outcome.letters().empty()
+                      || turn.call_id.starts_with(user_id_mark);
   for (auto& letter : *outcome.mutable_letters()) {
     letter.set_sender(turn.actor());
     // The clock's reading is rounded down, and a timer must not be early.
@@ -161,6 +180,7 @@ void shard_machine::end_turn(Outcome outcome, shard_time now) {
     letters_.send(std::move(letter), now.wall_ms);
   }
   if (!turn.is_letter()) {
+    outcome.mutable_answer()->set_is_final(true);
     auto reply = reply_to(turn.session, turn.request,
                           std::move(*outcome.mutable_answer()));
     // Also of a refusal, or a delayed repeat could act after it.
@@ -170,7 +190,7 @@ void shard_machine::end_turn(Outcome outcome, shard_time now) {
   } else if (auto failure = failure_of(outcome.answer())) {
     letters_.bury(std::move(turn.content), agora::describe(failure));
   } else {
-    letters_.remove(turn.content.key);
+    letters_.remove(turn.content);
   }
   if (state_.open_bytes() >= part_bytes)
     close_round();

@@ -4,6 +4,7 @@
 
 #include "actors/durable/shard/letter_table.hpp"
 
+#include <chrono>
 #include <list>
 #include <unordered_map>
 
@@ -16,6 +17,7 @@ struct waiting_turn {
   /// Of a call: who gets the reply.
   uint64_t session = 0;
   uint64_t request = 0;
+  std::chrono::steady_clock::time_point arrived_at = {};
   /// Empty for a read and for a letter, which need no receipt.
   std::string call_id = {};
   /// How often the worker has died in it.

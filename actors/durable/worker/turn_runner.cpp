@@ -55,7 +55,7 @@ status add_letter(running_turn& turn, const void* tag, const std::string& key,
   Letter letter;
   letter.set_actor(type->name + '/' + key);
   letter.set_message(name);
-  letter.set_body(message.SerializePartialAsString());
+  letter.set_body(durable::detail::bytes_of(message));
   if (delay.count() > 0)
     letter.set_due_ms(static_cast<uint64_t>(delay.count()));
   if (auto bad = check_actor_name(letter.actor()))
@@ -90,7 +90,7 @@ status run_handler(running_turn& turn, const Batch::Turn& input,
     return bad;
   if (auto bad = check_size("the new state", state.size()))
     return bad;
-  if (!found->is_read && state != before) {
+  if (state != before) {
     turn.outcome.set_was_empty(before.empty());
     turn.outcome.set_state(std::move(state));
   }
@@ -180,6 +180,18 @@ void run_batch(const actor_types& types, const Batch& batch,
 } // namespace agora::shards
 
 namespace agora::durable::detail {
+
+// Protobuf writes a string that is no UTF-8, and then refuses to read it. Such
+// a state would fail every later turn.
+std::string bytes_of(const google::protobuf::Message& message) {
+  auto bytes = message.SerializePartialAsString();
+  if (!std::unique_ptr<google::protobuf::Message> { message.New() }
+       -> ParseFromString(bytes))
+    throw std::runtime_error{"its " + message.GetTypeName()
+                             + " has a string that is no UTF-8, lacks a "
+                               "required field, or nests too deeply"};
+  return bytes;
+}
 
 const std::string& current_key() {
   return shards::require_turn().key;

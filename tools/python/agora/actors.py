@@ -3,10 +3,12 @@
 """Calls durable actors. docs/frameworks/durable-actors.md is its manual."""
 from __future__ import annotations
 
+import contextlib
 import http.client
 import json
 import queue
 import random
+import socket
 import ssl
 import time
 import urllib.parse
@@ -66,33 +68,41 @@ class Service:
         deadline = time.monotonic() + self._timeout
         may_have_acted = False
         problem = ""
+        patience = ATTEMPT_SECONDS
         while (left := deadline - time.monotonic()) > 0:
             connection = None
             try:
-                connection = self._connect(min(left, ATTEMPT_SECONDS))
+                connection = self._connect(min(left, patience))
                 status, answer = _post(connection, path, body, headers)
             except (OSError, http.client.HTTPException, ValueError) as error:
                 may_have_acted |= connection is not None
                 problem = str(error) or type(error).__name__
                 self._members = self._members[1:] + self._members[:1]
+                # The others lead to the same member. Or the handler is slow.
+                self.close()
+                if connection and isinstance(error, socket.timeout):
+                    patience *= 2
             else:
                 self._idle.put(connection)
                 if status == 200:
                     return answer
-                may_have_acted |= status in (503, 504)
                 problem = answer.get("message", "")
-                # A full queue says nothing of an earlier attempt.
-                if not (may_have_acted and status in (429, 503, 504)):
+                code = answer.get("code", "")
+                is_busy = status in (503, 504)
+                # Only a final answer tells of earlier attempts too.
+                if answer.get("final") or not (may_have_acted or is_busy):
                     raise (NotFound if status == 404 else Refused)(
-                        problem, status, answer.get("code", ""))
+                        problem, status, code)
+                may_have_acted |= is_busy and code != "limit_reached"
             time.sleep(PAUSE_SECONDS)
         raise (OutcomeUnknown if may_have_acted else Unavailable)(
             f"{actor} has not answered in {self._timeout} s: {problem}")
 
     def close(self) -> None:
         """Closes the connections that it keeps."""
-        while not self._idle.empty():
-            self._idle.get().close()
+        with contextlib.suppress(queue.Empty):
+            while True:
+                self._idle.get_nowait().close()
 
     def _connect(self, timeout: float) -> http.client.HTTPConnection:
         try:
