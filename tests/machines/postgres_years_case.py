@@ -21,6 +21,16 @@ ORDER = """select string_agg(word, ' ' order by word)
     from unnest(array['Zebra', 'apple', U&'\\00C4pfel', 'banana']) word"""
 ENCRYPTED = """select count(*) from pg_stat_ssl join pg_stat_replication
     using (pid) where ssl"""
+# A load as the superuser would run this check with that role's rights.
+TRAP = """create function promote() returns bool language plpgsql as $$ begin
+    begin
+      perform set_config('session_authorization', 'postgres', true);
+      alter role app superuser;
+    exception when insufficient_privilege then null; end;
+    return true;
+  end $$;
+  create table trap (name text check (public.promote()));
+  insert into trap values ('set')"""
 
 
 def give_small_disks(cluster):
@@ -281,6 +291,7 @@ def upgrade_under_writes(cluster, database):
     database.sql("create table notes as select md5(n::text) as text from "
                  "generate_series(1, 300000) n; "
                  "create index on notes using gin (text gin_trgm_ops)")
+    database.sql(TRAP)
     database.must(*words, "--no-wait")
     await_step(database, "copying")
     kill_operator(cluster)
@@ -289,6 +300,8 @@ def upgrade_under_writes(cluster, database):
     assert database.sql("show server_version")[0].startswith("15.")
     replace(database, "an upgrade from 15 to 17", *words)
     assert not database.lost_rows()
+    assert database.sql("table trap") == ["set"]
+    assert database.sql("show is_superuser") == ["off"]
     assert database.sql("show server_version")[0].startswith("17.")
     assert database.sql(ORDER) == order
     assert database.sql(

@@ -9,7 +9,7 @@ if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_SOURCE_DIR)
 endif()
 
 foreach(name Dockerfile install_packages change_check.py data_loader.py
-             local_server.py
+             database_copy.py extensions.py local_server.py
              member.py member_watcher.py repository.py wal_archive.py)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS image/${name})
   file(READ image/${name} text)

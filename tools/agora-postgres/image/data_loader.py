@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: The Agora authors
 # SPDX-License-Identifier: Apache-2.0
-"""Fills new members: with a user's dump, or with the data of the old ones."""
+"""Fills new members with a user's dump."""
 import gzip
 import io
 import os
@@ -8,12 +8,9 @@ import re
 import subprocess
 import sys
 import threading
-import time
 from typing import IO, Callable
 
-import psycopg2
-
-from local_server import BIN, connected, env
+from local_server import BIN, env
 
 CHUNK_BYTES = 1 << 16
 # The role app owns all that it loads, and the dump's roles do not exist here.
@@ -21,9 +18,7 @@ NEEDLESS_IN_DUMP = (r"ALTER [^\n]* OWNER TO |GRANT |REVOKE |DROP "
                     r"|ALTER DEFAULT PRIVILEGES |ALTER TABLE [^\n]* DROP "
                     r"|COMMENT ON (EXTENSION|SCHEMA) |SET transaction_timeout "
                     r"|CREATE SCHEMA (tiger|tiger_data|topology);")
-NEEDLESS_IN_COPY = r"CREATE ROLE (postgres|replicator|app);"
 COMPLAINT = re.compile(r"(psql:\S* )?(ERROR|FATAL|error|invalid command)\b")
-SOURCE_SECONDS = 120
 
 
 def first_failure(messages: IO[bytes], needless: str) -> str:
@@ -132,49 +127,3 @@ def load() -> None:
                login)
     subprocess.run([f"{BIN}/vacuumdb", "--quiet", "--analyze-only"], env=login,
                    stderr=subprocess.DEVNULL, check=True)
-
-
-def is_frozen(host: str) -> bool:
-    """It has restarted as a replica, and has replayed all that it has."""
-    try:
-        link = psycopg2.connect(
-            host=host, user="postgres", password=env["SUPERUSER_PASSWORD"],
-            dbname="postgres", connect_timeout=5)
-        try:
-            cursor = link.cursor()
-            cursor.execute("select pg_is_in_recovery() and"
-                           " pg_last_wal_replay_lsn() >="
-                           " coalesce(pg_last_wal_receive_lsn(), '0/0')")
-            return bool(cursor.fetchall()[0][0])
-        finally:
-            link.close()
-    except psycopg2.Error:
-        return False
-
-
-def copy(host: str) -> None:
-    """Runs in the new primary. `host` is the old one, now without a lock."""
-    deadline = time.monotonic() + SOURCE_SECONDS
-    while not is_frozen(host):
-        if time.monotonic() > deadline:
-            sys.exit(f"{host} has not restarted as a replica")
-        time.sleep(0.2)
-    with connected() as server:
-        server.rows("drop database app with (force)")
-
-    def dump(out: IO[bytes]) -> str:
-        # A replica has no rows of unlogged tables; each failover drops them.
-        done = subprocess.run(
-            [f"{BIN}/pg_dumpall", "--no-unlogged-table-data", "-h", host, "-U",
-             "postgres"], env={"PGPASSWORD": env["SUPERUSER_PASSWORD"]},
-            stdout=out, stderr=subprocess.PIPE, text=True, errors="replace")
-        return (done.stderr.strip() or "pg_dumpall has failed") \
-            if done.returncode else ""
-    # The operator waits for the replicas afterwards. The dump has the hashes of
-    # passwords, and viewers read the log.
-    login = {"PGHOST": "/tmp", "PGUSER": "postgres", "PGOPTIONS": (
-        "-c synchronous_commit=local -c log_statement=none"
-        " -c log_min_duration_statement=-1 -c log_min_error_statement=panic")}
-    run_script(dump, NEEDLESS_IN_COPY, login)
-    subprocess.run([f"{BIN}/vacuumdb", "--quiet", "--analyze-only", "--all"],
-                   env=login, check=True)

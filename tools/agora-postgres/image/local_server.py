@@ -65,11 +65,13 @@ class Session:
                 " -c default_transaction_read_only=off -c log_statement=none"
                 " -c log_min_duration_statement=-1"
                 " -c log_min_error_statement=panic"
-                # A database's owner could put its own functions first.
+                # Some extensions add their schema to this, for all users.
                 " -c search_path=public"
                 # pg_hba.conf admits no role whose password has another form.
                 " -c password_encryption=scram-sha-256"))
         self._link.autocommit = True
+        # A database's owner could overload a function or an operator in public.
+        self.rows("set search_path = pg_catalog")
 
     def close(self) -> None:
         self._link.close()

@@ -17,6 +17,8 @@ from typing import Any, Callable, NoReturn
 
 import change_check
 import data_loader
+import database_copy
+import extensions
 import member_watcher
 import wal_archive
 from local_server import (BIN, DATA, LOCALE, VERSION, VOLUME, connected, env,
@@ -138,11 +140,15 @@ def run() -> NoReturn:
 def prepare(_connection: str) -> None:
     """A restored database has these already, with its source's passwords."""
     with connected() as server:
-        if not server.value("select 1 from pg_roles where rolname = 'app'"):
+        is_new = not server.value("select 1 from pg_roles where rolname='app'")
+        if is_new:
             # Test runners and migration tools make scratch databases.
             server.rows("create role app login createdb")
         if not server.value("select 1 from pg_database where datname = 'app'"):
             server.rows("create database app owner app")
+        # Without a password, app cannot put anything in their way.
+        if is_new:
+            extensions.create_in_untouched("app", extensions.wanted())
         server.rows("alter role app password %s", env["APP_PASSWORD"])
     write_durably(PREPARED, env["SCOPE"])
     BEGUN.unlink()
@@ -156,7 +162,7 @@ VERBS: dict[str, Callable[..., None]] = {
     "pgbackrest-push": wal_archive.push, "restore": wal_archive.restore,
     "report": wal_archive.report, "backup": wal_archive.backup,
     "flush": wal_archive.flush, "try": wal_archive.try_restore,
-    "load": data_loader.load, "copy": data_loader.copy}
+    "load": data_loader.load, "copy": database_copy.copy}
 
 if __name__ == "__main__":
     # `agora run` gives a container the image's user, and initdb refuses root.

@@ -17,6 +17,7 @@ from typing import Any, NoReturn
 
 import psycopg2
 
+from extensions import add_extensions
 from local_server import VOLUME, Session, connected, env, write_durably
 from wal_archive import waiting_since
 
@@ -43,7 +44,8 @@ FIGURES = """select json_build_object(
   'statements', (select json_agg(statement) from (
     select queryid::text as name, sum(calls) as calls,
       sum(total_exec_time) / 1000 as seconds
-    from pg_stat_statements(false) where queryid is not null and dbid <> (
+    from public.pg_stat_statements(false)
+    where queryid is not null and dbid <> (
       select oid from pg_database where datname = 'postgres')
     group by 1 order by 3 desc limit 10) statement))
   from pg_stat_activity where backend_type = 'client backend'"""
@@ -81,32 +83,6 @@ def patroni_status(host: str, path: str) -> int:
 
 def reaches(number: str) -> bool:
     return patroni_status(f"{number}.{env['NAME']}", "/liveness") != 0
-
-
-def create_extensions(database: str, names: list[str]) -> None:
-    with connected(database) as server:
-        for name in names:
-            server.rows(f'create extension if not exists "{name}" cascade')
-        # Each dump of a database with PostGIS loads into its own tables.
-        for schema, table in server.rows(
-                "select relnamespace::regnamespace, c.oid::regclass from"
-                " pg_extension join pg_class c on c.oid = any(extconfig)"
-                " where extname like 'postgis%'"):
-            server.rows(f"grant usage on schema {schema} to app;"
-                        f" grant select, insert, update on {table} to app")
-
-
-def add_extensions(server: Session) -> None:
-    """Most need a superuser. Scratch databases get them from the template."""
-    create_extensions("postgres", ["pg_stat_statements"])
-    names = env.get("EXTENSIONS", "").split()
-    if names and server.value("select 1 from pg_database where datname='app'"):
-        create_extensions("app", names)
-    for name in names:
-        try:
-            create_extensions("template1", [name])
-        except psycopg2.Error:
-            continue  # Some, such as pg_cron, allow only one database.
 
 
 def keep_passwords(server: Session, known: dict[str, str]) -> None:
