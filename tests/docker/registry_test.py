@@ -38,6 +38,7 @@ class RegistryTest(unittest.TestCase):
         service = {"image": "localhost/app", "stop_grace_period": "0s",
                    "x-agora": {"minReadySeconds": 0}}
         (folder / "key").write_text("sesame\n")
+        (folder / ".dockerignore").write_text("key\n")
         (folder / "compose.yaml").write_text(json.dumps({
             "secrets": {"key": {"file": "key"}},
             "services": {"worker": service, "web": {**service, "build": {

@@ -187,6 +187,19 @@ class BuildsTest(BuildingCluster):
             "1234\n0\n")
         self.type("grep -rqs sesame /srv/data/local/builds", 1)
 
+    def test_the_file_of_a_secret_stays_out_of_the_image(self):
+        self.enter("leak", {"Dockerfile": SERVER, "compose.yaml": {
+            "services": {"web": {"build": {"secrets": ["key"]}, "scale": 0}},
+            "secrets": {"key": {"file": "keys/npm"}}}})
+        self.assertIn("/srv/leak/keys/npm to be a readable file",
+                      self.type("agora up", 1))
+        self.write({"keys/npm": "sesame"})
+        for flags in "", f"--registry {REGISTRY}":
+            said = self.type(f"agora up {flags}", 1)
+            self.assertIn("`keys/npm` to /srv/leak/.dockerignore", said)
+            self.assertNotIn("sent", said)
+        self.type("echo keys/npm >.dockerignore; agora up; agora down")
+
     def test_steps_take_turns_in_a_build_with_secrets(self):
         alone = ("RUN --mount=type=cache,target=/c "
                  "mkdir /c/turn && sleep 1 && rmdir /c/turn && touch")
@@ -252,7 +265,7 @@ class BuildsTest(BuildingCluster):
         self.write({"compose.yaml": {"services": {"typo": {"build": {
             "dockerfile_inline": "FROM localhost:5000/typo"}}}}})
         self.assertRegex(self.type("agora up", 1),
-                         "localhost:5000/typo: .*unknown")
+                         "for the builder: .*localhost:5000/typo: .*unknown")
 
     def test_an_image_reaches_loopback_only_on_request(self):
         near, far, visit = self.witnesses()

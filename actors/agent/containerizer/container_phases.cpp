@@ -335,7 +335,7 @@ bool has_host_files(containerizer_ptr self, const container_start& what) {
 
 std::string helper_failure(const held_container& which) {
   return which.machine.phase() == container_phase::pulling
-           ? "cannot pull image " + which.what.config->options.image + ": "
+           ? "cannot pull " + pulled_name(which.what) + ": "
            : "cannot fetch its files: ";
 }
 

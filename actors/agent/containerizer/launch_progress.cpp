@@ -5,6 +5,7 @@
 #include "actors/agent/containerizer/csi_volumes.hpp"
 #include "actors/agent/sandbox/sandbox_layout.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/built_images.hpp"
 #include "runtime/contract/pull_progress.hpp"
 
 namespace agora {
@@ -33,7 +34,7 @@ std::string wait_text(containerizer_ptr self, const held_container& which) {
     case container_phase::locking:
       return "waiting for a volume that another task still uses";
     case container_phase::pulling:
-      return "pulling image " + what.config->options.image;
+      return "pulling " + pulled_name(what);
     case container_phase::mounting:
       return csi_wait_text(self, what.container);
     case container_phase::preparing:
@@ -88,6 +89,11 @@ void report_next_wait(containerizer_ptr self, const container_id& id,
 }
 
 } // namespace
+
+std::string pulled_name(const container_start& what) {
+  const auto& image = what.config->options.image;
+  return image == builder_image ? "images for the builder" : "image " + image;
+}
 
 void read_pull_progress(containerizer_ptr self, const container_id& id,
                         const std::function<void(const std::string&)>& then) {

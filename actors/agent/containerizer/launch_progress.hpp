@@ -6,6 +6,9 @@
 
 namespace agora {
 
+/// What a container's pull fetches, for people: "image nginx:1.27".
+std::string pulled_name(const container_start& what);
+
 /// Tells a new container's owner what its start waits for, if its configuration
 /// asks for that. Each report becomes a status update, so a start that takes
 /// under a second has none.

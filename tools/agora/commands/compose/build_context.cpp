@@ -27,34 +27,49 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// @param own The file of the Dockerfile's own rules, which come first.
-result<ignore_rules> read_ignore_rules(const fs::path& root,
-                                       const fs::path& own) {
-  constexpr size_t bytes_limit = size_t{256} << 10;
-  for (const auto& file :
-       {own, root / ".dockerignore", root / ".containerignore"}) {
-    if (std::error_code missing; !fs::exists(file, missing))
-      continue;
-    auto text = read_text_file(file, bytes_limit);
-    if (!text)
-      return text.error();
-    return ignore_rules{*text};
-  }
-  return ignore_rules{""};
-}
-
+/// @param own_rules The file of the Dockerfile's own rules, which come first.
 status add_local(build_context& context, const std::string& name,
                  const fs::path& path, const fs::path& own_rules = {}) {
+  constexpr size_t bytes_limit = size_t{256} << 10;
   std::error_code code;
   auto root = fs::canonical(path, code);
   if (!fs::is_directory(root, code))
     return fail(errc::not_found,
                 "the context " + path.string() + " is no directory");
-  auto rules = read_ignore_rules(root, own_rules);
-  if (!rules)
-    return rules.error();
-  context.locals.emplace(name, local_context{root, std::move(*rules)});
+  local_context local{root, ignore_rules{""}, root / ".dockerignore"};
+  for (const auto& file :
+       {own_rules, root / ".dockerignore", root / ".containerignore"}) {
+    if (!fs::exists(file, code))
+      continue;
+    auto text = read_text_file(file, bytes_limit);
+    if (!text)
+      return text.error();
+    local = {root, ignore_rules{*text}, file};
+    break;
+  }
+  context.locals.emplace(name, std::move(local));
   return {};
+}
+
+/// Those of other services count too, since services often share a context.
+void find_secret_files(build_context& context, const model& source) {
+  for (const auto& entry : source.project["services"].members())
+    for (const auto& use : entry.second["build"]["secrets"].items()) {
+      const auto& declared = source.project["secrets"][use["source"].text()];
+      std::error_code missing;
+      auto file = fs::canonical(declared["file"].text(), missing);
+      for (auto& [name, local] : context.locals)
+        if (auto path = file.lexically_relative(local.root).string();
+            !missing && !path.starts_with("../") && !local.rules.excludes(path))
+          local.secrets.insert(path);
+    }
+}
+
+status refuse_secret_file(const local_context& local, const std::string& path) {
+  return fail(errc::invalid_argument,
+              "the file of a build's secret could be copied into the image; "
+              "add the line `"
+                + printable(path) + "` to " + printable(local.rules_file));
 }
 
 /// Follows no link, but adds to `named` what the links lead to.
@@ -233,7 +248,11 @@ build_context::read_sources(const json_value& inputs) const {
   all.add(recipe + to_json(inputs));
   for (auto& entry : sources.entries) {
     if (S_ISREG(entry.mode)) {
-      auto shown = entry.path.substr(entry.path.find('/', 2) + 1);
+      auto slash = entry.path.find('/', 2);
+      auto shown = entry.path.substr(slash + 1);
+      if (const auto& local = locals.at(entry.path.substr(2, slash - 2));
+          local.secrets.contains(shown))
+        return refuse_secret_file(local, shown);
       if (auto bad = check_set_id_bits(entry, shown))
         return bad;
       const unique_fd file{open_file(entry)};
@@ -248,6 +267,18 @@ build_context::read_sources(const json_value& inputs) const {
   return sources;
 }
 
+status check_secrets_ignored(const model& source, const json_value& build) {
+  build_context context{json_object{}};
+  json_value options = json_object{};
+  // Docker has its own opinion of a context that the cluster would refuse.
+  static_cast<void>(add_contexts(context, build, options));
+  find_secret_files(context, source);
+  for (const auto& [name, local] : context.locals)
+    if (!local.secrets.empty())
+      return refuse_secret_file(local, *local.secrets.begin());
+  return {};
+}
+
 result<build_context> read_build_context(const model& source,
                                          const image_request& request,
                                          bool pulls) {
@@ -257,6 +288,7 @@ result<build_context> read_build_context(const model& source,
     build, source.project["services"][request.service]["platform"].text());
   if (auto failed = add_contexts(made, build, options))
     return failed;
+  find_secret_files(made, source);
   made.request.set("options", options);
   // What follows is no part of it, so a later `up` without --pull keeps this
   // image.

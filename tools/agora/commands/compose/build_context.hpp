@@ -17,6 +17,10 @@ inline constexpr size_t context_entries_limit = 200'000;
 struct local_context {
   std::string root;
   ignore_rules rules;
+  /// Where the rules are from, or would be.
+  std::string rules_file;
+  /// The files of the project's build secrets that the rules leave in it.
+  std::set<std::string> secrets = {};
 };
 
 /// The files that the steps of a build name.
@@ -53,6 +57,10 @@ struct build_context {
   /// Opens the local file of an entry; negative with errno.
   [[nodiscard]] int open_file(const files::tree_entry& entry) const;
 };
+
+/// Fails if a context has the file of a build secret. It is for a build by
+/// Docker, which does not say what files its steps name.
+status check_secrets_ignored(const model& source, const json_value& build);
 
 /// Reads the Dockerfile, the rules of the contexts and the secrets.
 result<build_context> read_build_context(const model& source,

@@ -3,8 +3,10 @@
 #include "tools/agora/commands/compose/image_builder.hpp"
 
 #include "runtime/base/text_file.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/images/build_protocol.hpp"
+#include "tools/agora/commands/compose/build_context.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include <sys/wait.h>
@@ -171,12 +173,20 @@ build_secrets(const model& source, const json_value& build) {
       static_cast<size_t>(file.read(value.data(), std::ssize(value)).gcount()));
     if (variable != source.environment.end())
       value = variable->second;
-    if (!is_token(secret_id(use), "._-", 200)
-        || (variable == source.environment.end() && !file.eof()))
-      return fail(errc::invalid_argument,
-                  "the build's secret " + quoted_excerpt(secret_id(use))
-                    + " needs a plain name, and a variable that is set or a "
-                      "readable file of up to 512 KiB");
+    auto needs = [&](const std::string& what) {
+      return fail(errc::invalid_argument, "the build's secret "
+                                            + quoted_excerpt(secret_id(use))
+                                            + " needs " + printable(what));
+    };
+    if (!is_token(secret_id(use), "._-", 200))
+      return needs("a name of letters, digits, '.', '_' and '-'");
+    if (variable == source.environment.end() && !file.eof())
+      return needs(!declared["file"].text().empty()
+                     ? declared["file"].text()
+                         + " to be a readable file of up to 512 KiB"
+                   : !declared["environment"].text().empty()
+                     ? "the variable " + declared["environment"].text()
+                     : "a `file` or an `environment`");
   }
   return values;
 }
@@ -184,6 +194,8 @@ build_secrets(const model& source, const json_value& build) {
 result<built_image> build_image(const model& source,
                                 const image_request& request,
                                 const std::string& registry) {
+  if (auto refusal = check_secrets_ignored(source, request.build))
+    return refusal;
   std::error_code ignored;
   std::string scratch
     = std::filesystem::temp_directory_path(ignored) / "agora-build-XXXXXX";

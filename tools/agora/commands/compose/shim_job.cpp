@@ -3,6 +3,7 @@
 #include "tools/agora/commands/compose/shim_job.hpp"
 
 #include "runtime/base/utf8.hpp"
+#include "runtime/contract/built_images.hpp"
 #include "tools/agora/commands/compose/request_client.hpp"
 
 #include <cstdio>
@@ -43,7 +44,9 @@ shim_job::await(bool until_end,
       return std::move(*run);
     if (waited > silent_time && !timeout && job_->is_placed()
         && !std::exchange(has_told, true))
-      std::fprintf(stderr, "pulling %s\n", printable(image_).c_str());
+      std::fprintf(stderr, "pulling %s\n",
+                   image_ == builder_image ? "images for the builder"
+                                           : printable(image_).c_str());
     std::this_thread::sleep_for(pause_after(waited));
   }
 }
