@@ -86,9 +86,18 @@ class KeptImagesTest(unittest.TestCase):
             "Authorization": f"Bearer {self.secret(token)}"} if token else {})
         return link.getresponse().status
 
+    def test_a_domain_without_its_certificate_is_not_said_to_answer(self):
+        self.site.agora("certificate", "configure", "--private=other.example")
+        self.addCleanup(self.site.agora, "certificate", "configure",
+                        "--private=*")
+        self.assertIn(
+            "will answer at https://late.example once it has a certificate",
+            self.release("late", "one", "--domain=late.example"))
+        self.site.agora("project", "remove", "late")
+
     def test_a_projects_token_ships_https_and_reaches_no_other_project(self):
         token = self.token("ci", "--project", "shop")
-        self.assertIn("answers at https://shop.example", self.release(
+        self.assertIn(" at https://shop.example", self.release(
             "shop", "one", "--domain=shop.example", token=token))
 
         def get(scheme):

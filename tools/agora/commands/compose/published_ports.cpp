@@ -113,8 +113,11 @@ json_array published_ports(const project_sender& project,
           for (const auto& name : split_words(names, ", "))
             if (std::ranges::none_of(urls[one.id], [&](const json_value& url) {
                   return url.text().starts_with("https://" + name);
-                }))
+                })) {
               urls[one.id].emplace_back("https://" + name);
+              if (!name.starts_with('*'))
+                published.back().set("awaitsCertificate", true);
+            }
         published.back().set("urls", urls[one.id]);
       }
       if (const auto& number = labels[prefix + "_LOOPBACK"].text();
@@ -139,10 +142,13 @@ std::string ports_view(const json_array& ports, bool has_waited) {
     std::vector<std::string> addresses;
     for (const auto& host : port["hosts"].items())
       addresses.push_back(address_of(port, host.text()));
+    auto lacks_certificate = has_waited && port["awaitsCertificate"].is_true();
     text += printable(join_words({port["id"].text(),
-                                  has_waited ? "answers at" : "is published at",
+                                  lacks_certificate ? "will answer at"
+                                  : has_waited      ? "answers at"
+                                                    : "is published at",
                                   join_words(addresses, ", ")}));
-    text += '\n';
+    text += lacks_certificate ? " once it has a certificate\n" : "\n";
   }
   return text;
 }
