@@ -118,6 +118,8 @@ def restore_and_undo(cluster, database):
     replace(database, "a restore in place", "restore", "/shop/db",
             at_flag(first))
     check_rows_of(database, first, began)
+    assert "may still be moving" in cluster.tool(
+        "volume", "purge", "services", "all").stderr
     replace(database, "an undo", "restore", "/shop/db", "--undo")
     check_rows_of(database, began, 0)
     # That time is now in the archive of former members.

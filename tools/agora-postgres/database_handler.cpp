@@ -174,6 +174,12 @@ status database_handler::move_to(const std::string& place) {
   return {};
 }
 
+void database_handler::move_back() {
+  // The kit refuses this while the move makes progress.
+  if (!db.moves_from.empty())
+    static_cast<void>(move_to(db.moves_from.substr(db.id.size())));
+}
+
 void database_handler::discard() {
   require(cluster_.disown(db.app_id()));
   require(cluster_.erase(stored_key()));

@@ -39,6 +39,9 @@ public:
   /// Stops the members, and gives their volumes to the app of that place.
   [[nodiscard]] status move_to(const std::string& place);
 
+  /// Calls off a move that has failed, as when another app has the new id.
+  void move_back();
+
   /// Deletes the app and the record. The agents retain the data.
   void discard();
 

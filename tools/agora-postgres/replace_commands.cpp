@@ -50,6 +50,10 @@ result<json_value> await_step(const admin_tool& agora, json_value db,
       return fail(errc::conflict, "another change has followed this one");
     if (reached == step || reached == "done" || reached == "failed")
       return db;
+    if (db["state"].text() == "failed")
+      return fail(errc::conflict, db["message"].text()
+                                    + "; the operator goes on once that is "
+                                      "mended");
     if (const auto& text = db["message"].text(); text != said)
       std::cerr << "agora-postgres: " << (said = text) << '\n';
     std::this_thread::sleep_for(std::chrono::milliseconds{500});

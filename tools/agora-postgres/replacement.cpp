@@ -11,7 +11,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr double filling_seconds = 86'400;
+/// Members have two minutes to stop.
+constexpr double moving_seconds = 300;
 constexpr double starting_seconds = 180;
+constexpr double returning_seconds = 900;
 constexpr size_t earlier_limit = 20;
 
 std::vector<std::string> steps_of(const std::string& kind) {
@@ -27,6 +30,7 @@ std::vector<std::string> steps_of(const std::string& kind) {
 constexpr const char* settle_script = R"(: "${APP_PASSWORD:?}"
 exec "$0" -XqAt -h /tmp -U postgres \
   -v ON_ERROR_STOP=1 -v replicas="$1" <<'END'
+set search_path = pg_catalog;
 set log_statement = none;
 set log_min_duration_statement = -1;
 set log_min_error_statement = panic;
@@ -163,6 +167,11 @@ void replacement::take_step(database_handler& old, database_handler& next) {
   auto waited = now_of(cluster_) - step_at_;
   if (waited > filling_seconds && old.db.place.empty())
     return give_up("after a day, " + message());
+  if (waited > moving_seconds && (step == "parking" || step == "moving"))
+    return give_up("after five minutes, " + message());
+  for (const auto* members : {&old, &next})
+    if (!members->db.moves_from.empty() && members->app().is == verdict::failed)
+      return give_up(members->app().message);
   if (step == "preparing") {
     prepare(next);
   } else if (step == "flushing" && !is_running_) {
@@ -270,9 +279,20 @@ void replacement::end_pause() {
     record.pause_seconds = now_of(cluster_) - record.paused_at;
 }
 
-/// A move cannot be interrupted, so each one that runs is awaited first.
+bool replacement::is_stuck() const {
+  return record.step == "returning" && step_at_ > 0
+         && now_of(cluster_) > step_at_ + returning_seconds;
+}
+
+/// A move that makes progress cannot be interrupted, so it is awaited first.
 void replacement::give_name_back(const handler_ptr& old,
                                  const handler_ptr& next) {
+  if (old->db.place == undo_place && !old->db.moves_from.empty())
+    old->move_back();
+  if (next
+      && (next->db.place.empty()
+          || next->db.moves_from == record.id + undo_place))
+    next->move_back();
   if (!old->db.moves_from.empty())
     return;
   if (old->db.place.empty()) {
@@ -326,7 +346,9 @@ std::string replacement::message() const {
       detail = members->app().message;
     else if (record.step == "preparing" && scope == record.new_scope)
       detail = members->view()["message"].text();
-  return texts.at(record.step) + (detail.empty() ? "" : ": " + detail);
+  return (is_stuck() ? "it has failed, and cannot return to its former state"
+                     : texts.at(record.step))
+         + (detail.empty() ? "" : ": " + detail);
 }
 
 } // namespace postgres

@@ -36,8 +36,8 @@ struct replacement_record {
 ///
 /// Writes pause from `copying` or `parking` on. Until a new member has the
 /// lock, any failure leads through `returning` to `failed`, with the old
-/// members serving. Each step follows from the records, so a new operator goes
-/// on.
+/// members serving; so does a move that is refused or slow. Each step follows
+/// from the records, so a new operator goes on.
 class replacement : public std::enable_shared_from_this<replacement> {
 public:
   replacement(context& cluster, database_table& table,
@@ -62,6 +62,10 @@ public:
   [[nodiscard]] bool pauses_writes() const {
     return is_open() && record.paused_at > 0;
   }
+
+  /// It has long been returning, as when another app has the database's own id.
+  /// It keeps trying, but nobody should wait for that.
+  [[nodiscard]] bool is_stuck() const;
 
   /// What it is doing, for people.
   [[nodiscard]] std::string message() const;

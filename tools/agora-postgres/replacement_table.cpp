@@ -113,7 +113,8 @@ json_value replacement_table::view_of(const database_handler& members) const {
     return view;
   view.set("replacement", last->record.encode());
   if (last->is_open())
-    return view.set("state", "pending").set("message", last->message());
+    return view.set("state", last->is_stuck() ? "failed" : "pending")
+      .set("message", last->message());
   return view.set("canUndo", table_.at(members.db.id, undo_place) != nullptr);
 }
 

@@ -114,6 +114,8 @@ status owned_table::own(json_value definition, bool is_job) {
 status owned_table::move(const std::string& from, json_value definition) {
   auto id = definition["id"].text();
   auto source = all_.find(from);
+  if (source != all_.end() && source->second.former == id && all_.contains(id))
+    return call_off_move(from, std::move(definition));
   // Otherwise it could get the data of an earlier app with that id.
   if (source == all_.end() || source->second.is_job
       || source->second.is_disowned || !source->second.has_existed
@@ -125,6 +127,26 @@ status owned_table::move(const std::string& from, json_value definition) {
     return bad;
   all_.at(id).former = from;
   save(id);
+  return {};
+}
+
+/// If the former app is deleted already, deploy() restores it.
+status owned_table::call_off_move(const std::string& heir,
+                                  json_value definition) {
+  // Otherwise a request that gives it the volumes may be on its way.
+  if (all_.at(heir).is_busy || all_.at(heir).report.is != verdict::failed)
+    return fail(errc::conflict, heir + " is still getting its volumes");
+  auto id = definition["id"].text();
+  auto& former = all_.at(id);
+  auto was_disowned = std::exchange(former.is_disowned, false);
+  if (auto bad = own(std::move(definition), false)) {
+    former.is_disowned = was_disowned;
+    return bad;
+  }
+  former.is_gone = false;
+  save(id);
+  all_.erase(heir);
+  state_.write(key_of(heir), std::nullopt);
   return {};
 }
 
@@ -330,12 +352,15 @@ void owned_table::inherit(const std::string& id) {
     if (!std::exchange(source->second.is_disowned, true))
       save(former);
   } else if (all_.at(id).retry_at <= now_) {
-    change(id,
-           json_request("POST", "/services/agora/restore" + former
-                                  + "?stopped=true&force=true&as=" + id),
-           [](object&, const status& failure) {
-             return failure;
-           });
+    change(
+      id,
+      json_request("POST", "/services/agora/restore" + former
+                             + "?stopped=true&force=true&as=" + id
+                             + "&ownerId=" + percent_encode(framework_id_)),
+      [](object&, const status& failure) {
+        return failure;
+      });
+    tell(id, {id, verdict::pending, "it is getting its volumes"});
   }
 }
 
@@ -343,12 +368,14 @@ void owned_table::deploy(const std::string& id, bool exists) {
   const auto& wanted = all_.at(id);
   // Somebody has deleted it, and a new app would start without its data.
   if (!exists && wanted.has_existed && !wanted.is_job)
-    return change(id, json_request("POST", "/services/agora/restore" + id),
-                  [](object& one, const status& failure) {
-                    one.has_existed
-                      = !failure || code_of(failure) != errc::not_found;
-                    return one.has_existed ? failure : status{};
-                  });
+    return change(
+      id,
+      json_request("POST", "/services/agora/restore" + id
+                             + "?ownerId=" + percent_encode(framework_id_)),
+      [](object& one, const status& failure) {
+        one.has_existed = !failure || code_of(failure) != errc::not_found;
+        return one.has_existed ? failure : status{};
+      });
   auto definition = wanted.definition;
   json_value labels = definition["labels"].members();
   definition.set(

@@ -91,6 +91,7 @@ private:
   void ask_for_job(const std::string& id);
   void end_question(const status& failure);
   void take(const std::string& id, uint64_t revision, sighting seen);
+  status call_off_move(const std::string& heir, json_value definition);
   [[nodiscard]] bool has_heir(const std::string& id) const;
   void inherit(const std::string& id);
   void deploy(const std::string& id, bool exists);

@@ -2,7 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/master/roles/role_forecast.hpp"
 #include "actors/master/roles/role_handler.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/base/words.hpp"
+#include "runtime/contract/moving_volumes.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "storage/cluster/rules/role_rules.hpp"
 
 #include <set>
@@ -31,6 +34,23 @@ bool knows_all_retained(const master_context& context) {
     return is_known;
   });
   return is_known;
+}
+
+/// The owners of apps that have just ended, by the ids of their volumes.
+std::map<std::string, std::string>
+owners_of_moving_volumes(const master_context& context) {
+  std::map<std::string, std::string> owners;
+  auto since = to_nanoseconds(context.wall - moving_volumes_hold);
+  context.state.for_each_ended_task([&](const cluster::TaskRecord& task) {
+    v1::TaskInfo info;
+    if (task.ended_ns() > since && info.ParseFromString(task.task_info()))
+      for (const auto& label : info.labels().labels())
+        for (const auto& resource : task.resources())
+          if (label.key() == owner_label && resource.disk().has_persistence())
+            owners[resource.disk().persistence().id()] = label.value();
+    return true;
+  });
+  return owners;
 }
 
 } // namespace
@@ -99,10 +119,16 @@ status role_handler::purge_retained(const operator_call& call) {
   const auto& query = call.request.purge_retained();
   std::set<std::string> names{query.names().begin(), query.names().end()};
   disk_quota_table::uses_by_agent orders;
+  const auto owners = owners_of_moving_volumes(context_);
   for (const auto& one :
-       context_.disk_quota.retained(context_.state, query.role()))
-    if (names.erase(name_of_retained(one)) > 0)
-      *orders[one.agent->id].add_uses() = *one.use;
+       context_.disk_quota.retained(context_.state, query.role())) {
+    if (names.erase(name_of_retained(one)) == 0)
+      continue;
+    if (auto owner = owners.find(one.use->volume()); owner != owners.end())
+      return fail(errc::conflict, held_for_owner("the volume " + owner->first,
+                                                 printable(owner->second)));
+    *orders[one.agent->id].add_uses() = *one.use;
+  }
   if (orders.empty() || !names.empty())
     return fail(
       errc::not_found,

@@ -52,9 +52,9 @@ public:
       });
   }
 
-  /// One second, in which each member 0 tries to get or keep its lock.
-  void play() {
-    cluster.run_for(std::chrono::milliseconds{900});
+  /// About a second, after which each member 0 tries to get or keep its lock.
+  void play(std::chrono::milliseconds time = std::chrono::milliseconds{900}) {
+    cluster.run_for(time);
     for (auto& [scope, set] : sets)
       set.name.clear();
     for (const auto& task : cluster.tasks()) {

@@ -43,6 +43,25 @@ public:
     play();
   }
 
+  /// Until they are deleted, and are not yet restored as the undo.
+  void await_moving_old_members() {
+    using namespace std::chrono_literals;
+    for (int round = 0; round < 2000 && step() != "parking"; ++round)
+      play(50ms);
+    while (api.request_services("DELETE", "/agora/deleted/shop/db?dryRun=true")
+             .status
+           == 404) {
+      ASSERT_EQ(step(), "parking");
+      cluster.run_for(10ms);
+    }
+  }
+
+  void take_id(const std::string& name) {
+    auto answer = api.request_services("PUT", "/v2/apps/shop/" + name,
+                                       R"({"cmd": "theirs", "instances": 0})");
+    ASSERT_EQ(answer.status, 201) << answer.body;
+  }
+
   static constexpr const char* restore = R"({"at": 2000})";
   static constexpr const char* upgrade
     = R"({"image": "pg17", "version": 17, "edition": 3})";
@@ -149,6 +168,61 @@ TEST_F(PostgresReplacementTest, AFailedUndoCanBeTriedAgain) {
   await_step("failed");
   EXPECT_EQ(serving(), restored);
   broken_scope.clear();
+  begin("undo");
+  await_step("done");
+  EXPECT_EQ(serving(), first);
+}
+
+TEST_F(PostgresReplacementTest, AnotherAppWithTheUndosIdFailsIt) {
+  // It comes before the old members are deleted, and then afterwards.
+  for (auto is_late : {false, true}) {
+    begin("restore", restore);
+    if (is_late)
+      await_moving_old_members();
+    take_id("db-undo");
+    await_step("failed");
+    EXPECT_EQ(serving(), first);
+    EXPECT_THAT(view()["replacement"]["failure"].text(),
+                HasSubstr("/shop/db-undo exists"));
+    EXPECT_EQ(app("db-undo")["cmd"].text(), "theirs");
+    api.request_services("DELETE", "/v2/apps/shop/db-undo?force=true");
+  }
+  begin("restore", restore);
+  await_step("done");
+  EXPECT_EQ(serving(), second);
+}
+
+TEST_F(PostgresReplacementTest, AnotherAppWithTheNextIdFailsAnUndo) {
+  begin("restore", restore);
+  await_step("done");
+  auto restored = second;
+  take_id("db-next");
+  begin("undo");
+  await_step("failed");
+  EXPECT_EQ(serving(), restored);
+  api.request_services("DELETE", "/v2/apps/shop/db-next?force=true");
+  begin("undo");
+  await_step("done");
+  EXPECT_EQ(serving(), first);
+}
+
+TEST_F(PostgresReplacementTest, AnotherAppWithTheDatabasesIdEndsTheWaiting) {
+  begin("restore", restore);
+  await_moving_old_members();
+  take_id("db");
+  cluster.run_for(std::chrono::minutes{16});
+  EXPECT_EQ(view()["state"].text(), "failed");
+  EXPECT_THAT(view()["message"].text(), HasSubstr("/shop/db exists"));
+  api.request_services("DELETE", "/v2/apps/shop/db?force=true");
+  await_step("failed");
+  EXPECT_EQ(serving(), first);
+}
+
+TEST_F(PostgresReplacementTest, MovingMembersAreNotForgotten) {
+  begin("restore", restore);
+  await_moving_old_members();
+  EXPECT_EQ(api.request_services("DELETE", "/agora/deleted/shop").status, 409);
+  await_step("done");
   begin("undo");
   await_step("done");
   EXPECT_EQ(serving(), first);

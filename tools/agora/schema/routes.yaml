@@ -97,6 +97,7 @@ parameters:
   step: {is: count, means: The step that is meant; 409 if it is not the present one}
   full: {is: flag, means: Skip all steps}
   deletedAt: {is: time, means: Which deletion; by default the latest}
+  ownerId: {is: text, means: The latest deletion of an app that this framework has owned}
   as: {is: text, means: A new id for the app or pod}
   pull: {is: flag, means: Take the tags of the images anew}
   replaceFailed: {is: flag, means: Cancel a deployment in the way if it has failed and this corrects it}
@@ -201,7 +202,7 @@ routes:
     DELETE /agora/rebalance/{id}: {name: cancelRebalance, does: "Starts no further move of an app, a pod or a group", 200: MovePlans}
     GET /agora/deleted: {name: listDeleted, does: Lists the services that can be restored, 200: {keys: {deleted: [Volumes]}}}
     DELETE /agora/deleted/{id}: {name: forgetDeleted, does: Forgets the definitions of deleted services, takes: [deletedAt, dryRun], 200: {keys: {deleted: [Volumes]}}}
-    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, as, stopped, force, dryRun, rollbackAfter, embed], 200: Change}
+    POST /agora/restore/{id}: {name: restoreDeleted, does: "Restores a deleted app, pod or group", takes: [deletedAt, ownerId, as, stopped, force, dryRun, rollbackAfter, embed], 200: Change}
 
   projects:
     GET /agora/projects: {name: listProjects, does: Lists each project's latest release, 200: {keys: {projects: [Release]}}}

@@ -5,6 +5,8 @@
 #include "actors/frameworks/service/codec/app_validator.hpp"
 #include "actors/frameworks/service/deployment/restore_planner.hpp"
 #include "actors/frameworks/service/model/residency.hpp"
+#include "runtime/contract/moving_volumes.hpp"
+#include "runtime/contract/owned_objects.hpp"
 #include "runtime/http/request_authentication.hpp"
 #include "runtime/resources/tag_codec.hpp"
 
@@ -38,6 +40,19 @@ json_value deletion_view(const DeletedRecord& record) {
   return json_object{{"id", record.id()},
                      {"kind", record.spec().has_pod() ? "pod" : "app"},
                      {"volumes", std::move(volumes)}};
+}
+
+/// Somebody else's app may have had that id since. 0 if there is none.
+timestamp last_deletion_of_owned(const service_table& table,
+                                 const std::string& id,
+                                 const std::string& owner) {
+  timestamp last = 0;
+  for (const auto& [name, record] : find_deleted(table, id))
+    if (const auto& labels = record.spec().app().labels();
+        name.second == id && labels.contains(owner_id_label)
+        && labels.at(owner_id_label) == owner)
+      last = name.first;
+  return last;
 }
 
 http_response bad_deletion_time() {
@@ -78,6 +93,8 @@ http_response restore_deleted(api_call& call) {
   auto version = parse_time(named);
   if (!named.empty() && !version)
     return bad_deletion_time();
+  if (auto owner = call.parameter("ownerId"); !version && !owner.empty())
+    version = last_deletion_of_owned(call.table(), call.id(), owner);
   // Both ids are those of apps then, so neither may be the project's own.
   if (auto project = project_of(call);
       !call.parameter("as").empty()
@@ -118,12 +135,22 @@ http_response forget_deleted(api_call& call) {
   auto version = parse_time(named);
   if (!named.empty() && !version)
     return bad_deletion_time();
-  json_array forgotten;
-  for (const auto& [name, record] : find_deleted(call.table(), call.id())) {
+  auto chosen = find_deleted(call.table(), call.id());
+  std::erase_if(chosen, [&](const auto& entry) {
+    const auto& name = entry.first;
     // One that is still being deleted has no record yet.
-    if (name.first != version.value_or(name.first)
-        || !call.table().deleted.records().contains(name))
-      continue;
+    return name.first != version.value_or(name.first)
+           || !call.table().deleted.records().contains(name);
+  });
+  for (const auto& [name, record] : chosen)
+    if (const auto& labels = record.spec().app().labels();
+        labels.contains(owner_label)
+        && std::chrono::milliseconds{call.now() - name.first}
+             < moving_volumes_hold)
+      return message_response(
+        409, held_for_owner(name.second, labels.at(owner_label)));
+  json_array forgotten;
+  for (const auto& [name, record] : chosen) {
     forgotten.emplace_back(
       deletion_view(record).set("deletedAt", format_time(name.first)));
     if (!call.dry_run())

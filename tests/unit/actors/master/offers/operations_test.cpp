@@ -99,6 +99,30 @@ TEST_F(SharingTest, AVolumeCannotGrowIntoTheRoomOfRetainedOnes) {
               testing::ElementsAre(testing::HasSubstr("volume purge")));
 }
 
+TEST_F(OperationsTest, TheDataOfAnOwnedAppIsNotPurgedWhileItMayBeMoving) {
+  create(volume("v"));
+  auto launch = launching("t", agent, amount_of("cpus:1"), volume("v"));
+  auto& task = *launch.mutable_launch()->mutable_task_infos(0);
+  auto& label = *task.mutable_labels()->add_labels();
+  label.set_key("agora.owner");
+  label.set_value("keeper");
+  bench.advance(6s);
+  accept(db, {launch});
+  report(agent, db, "t", v1::TASK_KILLED, "end");
+  bench.call(db.session, acknowledge_call(db.id, news(db).back()));
+  ASSERT_EQ(change(agent, operation::DESTROY, volume("v")), "");
+  session::AgentMessage message;
+  auto& retained = *message.mutable_unrequested_disk()->add_uses();
+  retained.set_role("db");
+  retained.set_retained("1");
+  retained.set_volume("v");
+  bench.from_agent(agent.session, message);
+  auto purge = "purge_retained {role: 'db' names: '" + agent.id + "/1'}";
+  EXPECT_THAT(error_of(purge), testing::HasSubstr("keeper may still be"));
+  bench.advance(31min);
+  EXPECT_EQ(error_of(purge), "");
+}
+
 TEST_F(OperationsTest, OnlyDiskBecomesAVolume) {
 
   auto create = make_operation(operation::CREATE, volume("v"));
