@@ -161,6 +161,7 @@ def actors(cluster):
                                                "/bank/shard-0").stderr
     cluster.insist("actors", "destroy", "/bank")
     cluster.agora("tenant", "create", TENANT)
+    cluster.agora("policy", "set", TENANT, "--user-namespace")
     cluster.tenant_token()
     copy = Bank(cluster, TENANT)
     copy.agora(*copy.release("2"), "--shards=2", "--restore=bank.backup")

@@ -153,8 +153,7 @@ status member_commands::run(std::span<const std::string> words) const {
   if (is("url", 0))
     return write_bytes(
       to_string(service_url{settings.layout[0], settings.http_addresses,
-                            settings.token, settings.ca})
-      + '\n');
+                            settings.token, settings.ca}));
   if (is("ca", 0))
     return write_bytes(settings.ca);
   return fail(errc::invalid_config,

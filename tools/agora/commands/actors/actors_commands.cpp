@@ -70,7 +70,11 @@ tool_exit handle_letters(const actors_request& asked) {
 }
 
 tool_exit print_url(const actors_request& asked) {
-  return run_printing(asked, {asked.what.only_ca ? "ca" : "url"});
+  auto done = run_printing(asked, {asked.what.only_ca ? "ca" : "url"});
+  // In a pipe, it would become a part of the secret.
+  return done == tool_exit::ok && ::isatty(STDOUT_FILENO) == 1
+           ? print_text("\n")
+           : done;
 }
 
 /// The file appears only when it is whole and durable.
