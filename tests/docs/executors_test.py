@@ -21,7 +21,8 @@ class ExecutorsTest(unittest.TestCase):
         cls.cluster = cls.enterClassContext(Cluster(secure=False))
 
     def run_scheduler(
-            self, *words: str | pathlib.Path) -> subprocess.CompletedProcess[str]:
+        self, *words: str | pathlib.Path
+    ) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             words, capture_output=True, text=True, timeout=120, check=False,
             cwd=self.cluster.directory,

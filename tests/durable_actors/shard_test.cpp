@@ -133,7 +133,7 @@ TEST_F(ShardTest, ReceiptsAndLettersKeepToTheirShareOfTheVolume) {
   service.upgrade(probes::types_of(version::first));
   EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
   EXPECT_THAT(answer("counter/a", probes::Increment{}, "second"),
-              HasSubstr("limit_reached: the receipts"));
+              HasSubstr("limit_reached: receipts"));
   EXPECT_EQ(answer("counter/a", probes::Increment{}, "first"), "value: 1");
   for (int i = 0; i < 3; ++i)
     EXPECT_EQ(answer("relay/a", remind(5s)), "");

@@ -80,9 +80,8 @@ shard_machine::answer_without_turn(const waiting_turn& call, shard_time now) {
       fail(errc::limit_reached, "the call has waited a minute for its turn"));
   if (is_write && call.call_id[0] == user_id_mark
       && counters_.receipt_bytes() >= settings_.share_bytes)
-    return answer_with(
-      fail(errc::limit_reached, "the receipts of idempotency keys fill their "
-                                "share of the volume; raise --size"));
+    return answer_with(fail(errc::limit_reached,
+                            "receipts of keys fill their room; raise --size"));
   return std::nullopt;
 }
 

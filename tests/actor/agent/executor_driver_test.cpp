@@ -186,7 +186,8 @@ TEST_F(ExecutorDriverTest, EndsWhenTheAgentStaysAway) {
 
 TEST_F(ExecutorDriverTest, AnExecutorsErrorOutranksItsLostUpdates) {
   update("t1", v1::TASK_RUNNING);
-  caf::anon_send_exit(executor_, fail(errc::io_failed, "the ledger is torn"));
+  caf::anon_send(caf::actor_cast<caf::actor>(executor_),
+                 caf::exit_msg{{}, fail(errc::io_failed, "the ledger is torn")});
   settle();
   EXPECT_FALSE(*over_) << "the agent may still take the update";
   advance(5s);

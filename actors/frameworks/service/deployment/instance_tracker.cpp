@@ -5,6 +5,7 @@
 #include "actors/frameworks/kit/task_end.hpp"
 #include "actors/frameworks/service/codec/app_codec.hpp"
 #include "actors/frameworks/service/deployment/crash_watch.hpp"
+#include "actors/frameworks/service/deployment/drain_rules.hpp"
 #include "actors/frameworks/service/deployment/image_pins.hpp"
 #include "actors/frameworks/service/deployment/size_guard.hpp"
 #include "actors/frameworks/service/deployment/state_events.hpp"
@@ -14,7 +15,6 @@
 #include "actors/frameworks/service/state/predecessor.hpp"
 #include "actors/frameworks/service/state/restart_rules.hpp"
 #include "runtime/base/utf8.hpp"
-#include "runtime/contract/owned_objects.hpp"
 #include "runtime/contract/stored_wording.hpp"
 #include "runtime/validation/agent_needs.hpp"
 
@@ -394,14 +394,7 @@ void instance_tracker::stop(service_entry& service, const std::string& id) {
   auto& which = service.instances.at(id);
   auto is_balanced
     = !which.record.ports().empty() && !context_.table.balancers.empty();
-  const auto* launched = service.find_config(which.record.config());
-  // Their peers never hang up, so each would wait for the whole timeout.
-  auto has_durable_actors = launched != nullptr
-                            && launched->app().labels().contains(owner_label)
-                            && launched->app().labels().at(owner_label)
-                                 == actor_members::operator_name;
-  // A primary hands over only at its SIGTERM, so a drain would pause writes.
-  if (which.is_unreachable() || which.claims_primary() || has_durable_actors)
+  if (which.is_unreachable() || hands_over_at_stop(service, which))
     which.record.clear_drain_until();
   else if (!which.record.stopping() && which.record.has_started_at()
            && context_.drain_timeout > 0
