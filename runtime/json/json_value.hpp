@@ -47,10 +47,8 @@ public:
 
   template <std::integral Number>
   json_value(Number value)
-    : json_value(
-      static_cast<
-        std::conditional_t<std::is_signed_v<Number>, int64_t, uint64_t>>(
-        value)) {
+    : json_value(static_cast<std::conditional_t<std::is_signed_v<Number>,
+                                                int64_t, uint64_t>>(value)) {
     // nop
   }
 
