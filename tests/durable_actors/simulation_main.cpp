@@ -208,6 +208,7 @@ private:
 /// @returns whether there was a backup. A change of a leader fails it.
 bool check_backup(test_actors& service, const workload& load,
                   agora::simulation::actor_test_options options) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): calls go on.
   auto before = load.history();
   auto backup = service.backup();
   if (!backup)
