@@ -227,6 +227,13 @@ def install_operator(cluster, release):
         (host.disk / "new").replace(host.disk / "bin/agora-postgres")
 
 
+def log_in(cluster, secret, query):
+    """As the superuser, from a task that has this secret as its password."""
+    return cluster.tool(
+        "run", "--network=cluster", f"--secret=PGPASSWORD={secret}", "--",
+        *shlex.split("psql -h db.shop -U postgres app -qAtc"), query)
+
+
 def create_old_database(cluster):
     add_repository(cluster)
     publish_old_base(cluster)
@@ -241,11 +248,8 @@ def create_old_database(cluster):
     assert done.returncode == 0, done.stderr
     database = Database(cluster)
     database.start_writers()
-    database.as_superuser = lambda query: cluster.agora(
-        "run", "--network=cluster", "--secret=PGPASSWORD=shop/db/superuser",
-        "--", *shlex.split("psql -h db.shop -U postgres app -qAtc"),
-        query).split()
-    database.as_superuser("create extension pg_trgm")
+    done = log_in(cluster, "shop/db/superuser", "create extension pg_trgm")
+    assert done.returncode == 0, done.stderr
     return database
 
 
@@ -262,6 +266,9 @@ def upgrade_operator(cluster, database):
         database.must("update", "/shop/db", "--keep-days=7")
     assert len(members) == 3 and tasks() == members, (members, tasks())
     assert "--rebuild" in database.must("show", "/shop/db")
+    assert "--rebuild" in database.tool(
+        "upgrade", "/shop/db", "--to=17",
+        f"--base-image={REGISTRY}/patroni").stderr
 
 
 def rebuild_image(database):
@@ -273,7 +280,10 @@ def rebuild_image(database):
                       f"--base-image={REGISTRY}/patroni-15")
     assert database.sql("show server_version")[0].startswith("15.")
     assert database.sql(ORDER) == order
-    assert database.as_superuser(ENCRYPTED) == ["2"]
+    assert log_in(cluster, "_postgres/shop/db/superuser",
+                  ENCRYPTED).stdout.split() == ["2"]
+    refused = log_in(cluster, "shop/db/superuser", "select 1")
+    assert "authentication failed" in refused.stdout + refused.stderr, refused
     # It stands for an extension of a package that only the old base had.
     # The build gets that far only on the stored base, as Debian's is not here.
     rename = "update pg_extension set extname = '{}' where extname = '{}'"

@@ -220,7 +220,8 @@ std::string database::encode() const {
                              {"awaitsReady", awaits_ready},
                              {"replaceable", is_replaceable},
                              {"restarts", restarts},
-                             {"firstScope", first_scope}});
+                             {"firstScope", first_scope},
+                             {"newSecrets", has_new_secrets}});
 }
 
 result<database> database::decode(const std::string& text) {
@@ -261,14 +262,35 @@ result<database> database::decode(const std::string& text) {
     stored["awaitsReady"].is_true(),
     stored["replaceable"].is_true(),
     stored["restarts"].number(),
-    stored["firstScope"].text()};
+    stored["firstScope"].text(),
+    stored["newSecrets"].is_true()};
 }
 
-std::string database::secret(const std::string& kind) const {
+namespace {
+
+std::string secret_name(const database& db, const std::string& kind,
+                        bool is_hidden) {
   // The operator can check only a secret that it has generated itself.
-  const auto& first = first_scope.empty() ? scope : first_scope;
-  return (hides_secrets && kind != "password" ? "_postgres" + id : id.substr(1))
-         + "/" + kind + (kind == "store" ? first.substr(first.rfind('-')) : "");
+  const auto& first = db.first_scope.empty() ? db.scope : db.first_scope;
+  return (is_hidden ? "_postgres" + db.id : db.id.substr(1)) + "/" + kind
+         + (kind == "store" ? first.substr(first.rfind('-')) : "");
+}
+
+} // namespace
+
+std::string database::secret(const std::string& kind) const {
+  // The watchers give a rebuilt database of 0.24 its new superuser's password.
+  // Its replicas keep theirs, or they could not stream during the restarts.
+  // That one reads only the database's own data.
+  auto is_hidden = hides_secrets || (has_watchers() && kind != "replication");
+  return secret_name(*this, kind, is_hidden && kind != "password");
+}
+
+std::vector<std::string> database::store_secrets() const {
+  std::vector names{secret_name(*this, "store", true)};
+  if (!hides_secrets && !has_new_secrets)
+    names.push_back(secret_name(*this, "store", false));
+  return names;
 }
 
 } // namespace postgres

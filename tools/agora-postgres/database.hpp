@@ -99,6 +99,9 @@ struct database {
   double restarts = 0;
   /// That of the database's first members, if these have replaced them.
   std::string first_scope = {};
+  /// Of a database of 0.24: all members run with the hidden secrets that its
+  /// rebuild has given it, so the store refuses the former one.
+  bool has_new_secrets = false;
 
   [[nodiscard]] std::string encode() const;
   static result<database> decode(const std::string& text);
@@ -122,6 +125,9 @@ struct database {
 
   /// Of "password", "superuser", "replication" and "store".
   [[nodiscard]] std::string secret(const std::string& kind) const;
+
+  /// The secrets that a member may show to the store.
+  [[nodiscard]] std::vector<std::string> store_secrets() const;
 
   [[nodiscard]] std::string trial_id() const {
     return id + "-trial";

@@ -129,6 +129,9 @@ void database_handler::review() {
   // While an earlier app of this id is being deleted, the next review repeats
   // it.
   static_cast<void>(cluster_.own_app(db.app()));
+  db.has_new_secrets
+    = db.has_watchers()
+      && (db.has_new_secrets || app().is == verdict::succeeded);
   db.awaits_ready = db.awaits_ready && !is_ready();
   cluster_.annotate(db.app_id(),
                     {lines_of(view()["members"].items()), problem()});

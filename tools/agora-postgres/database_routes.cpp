@@ -129,9 +129,10 @@ private:
     auto token = header != asked.headers.end() ? header->second : "";
     auto scope = token.substr(0, token.find(':'));
     auto owner = table_.with_scope(scope);
-    if (!owner
-        || !cluster_.is_secret(owner->db.secret("store"),
-                               token.substr(token.find(':') + 1)))
+    auto is_shown = [&](const std::string& secret) {
+      return cluster_.is_secret(secret, token.substr(token.find(':') + 1));
+    };
+    if (!owner || std::ranges::none_of(owner->db.store_secrets(), is_shown))
       return error_response(403, "This is no database's credential");
     const auto& path = asked.captures[0];
     if (method == "PUT" && path == "session/create")
@@ -308,12 +309,16 @@ private:
                   "undo_requested");
   }
 
+  static response needs_rebuild(const database& db, const std::string& deed) {
+    return error_response(409, "Its image cannot " + deed
+                                 + "; first run `agora-postgres update " + db.id
+                                 + " --rebuild`");
+  }
+
   response begin_import(database_handler& members, const request&) {
     const auto& db = members.db;
     if (db.wanted["edition"].number() < current_edition)
-      return error_response(409, "Its image cannot load a dump; first run "
-                                 "`agora-postgres update "
-                                   + db.id + " --rebuild`");
+      return needs_rebuild(db, "load a dump");
     return answer(
       replacements_.begin("import", db, {.id = db.id, .wanted = db.wanted}),
       members, "import_requested");
@@ -330,6 +335,9 @@ private:
 
   response upgrade(database_handler& members, const request& asked) {
     const auto& db = members.db;
+    // The new members would not have the old superuser's password.
+    if (!db.has_watchers())
+      return needs_rebuild(db, "be upgraded");
     auto body = parse_json(asked.body);
     auto wanted = body ? patched(db.wanted, *body, true) : body;
     if (!wanted)

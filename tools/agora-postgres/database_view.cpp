@@ -221,8 +221,9 @@ database_handler::lines_of(const json_array& members) const {
       + ". Last backup: " + time_or_never(db.archive["lastBackup"].number())
       + ". Last trial restore: " + time_or_never(db.tried_at) + ".");
   if (!db.has_watchers())
-    all.push_back("Its image is of release 0.24: it has no TLS, and its "
-                  "archiving can stall. Run `agora-postgres update "
+    all.push_back("Its image is of release 0.24: it has no TLS, its "
+                  "archiving can stall, and its group's apps can read the "
+                  "superuser's password. Run `agora-postgres update "
                   + db.id + " --rebuild`.");
   return all;
 }

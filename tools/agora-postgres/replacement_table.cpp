@@ -63,6 +63,7 @@ status replacement_table::check_may_begin(const database& old) const {
 void replacement_table::add(const std::string& kind, const database& old,
                             database& members) {
   members.hides_secrets = old.hides_secrets;
+  members.has_new_secrets = old.has_new_secrets;
   members.is_of_project = old.is_of_project;
   members.first_scope = old.first_scope.empty() ? old.scope : old.first_scope;
   for (const auto* key : {"allow", "backup", "directory", "region"})

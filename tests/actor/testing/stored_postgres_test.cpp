@@ -73,6 +73,23 @@ TEST(StoredPostgres, AReplacedDatabaseOpensWithItsUndo) {
   EXPECT_FALSE(database["earlier"].items().empty());
 }
 
+TEST(StoredPostgres, ARebuildTakesTheSuperuserFromTheGroup) {
+  postgres::database db{.id = "/shop/db", .scope = "shop_db-7"};
+  auto secret_of = [&](const char* variable) {
+    return db.app()["env"][variable]["secret"].text();
+  };
+  EXPECT_EQ(secret_of("SUPERUSER_PASSWORD"), "shop/db/superuser");
+  db.wanted.set("edition", postgres::current_edition);
+  EXPECT_EQ(secret_of("SUPERUSER_PASSWORD"), "_postgres/shop/db/superuser");
+  EXPECT_EQ(secret_of("STORE_PASSWORD"), "_postgres/shop/db/store-7");
+  EXPECT_EQ(secret_of("REPLICATION_PASSWORD"), "shop/db/replication");
+  EXPECT_EQ(secret_of("APP_PASSWORD"), "shop/db/password");
+  EXPECT_THAT(db.store_secrets(), testing::Contains("shop/db/store-7"));
+  db.has_new_secrets = true;
+  EXPECT_THAT(postgres::database::decode(db.encode())->store_secrets(),
+              testing::ElementsAre("_postgres/shop/db/store-7"));
+}
+
 TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {
   auto stored = *parse_json(*read_text_file(
     AGORA_SOURCE_DIR "/tests/compatibility/durable/postgres-1.state", 1 << 20));
