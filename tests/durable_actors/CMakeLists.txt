@@ -13,9 +13,9 @@ target_compile_options(agora_probe_proto PRIVATE ${AGORA_COLD_CODE})
 agora_library(tests/probes SOURCES probes.cpp
   DEPENDS agora_probe_proto agora::actors_durable_shard)
 agora_program(probe-actors SOURCES probe_program.cpp
-  DEPENDS agora::tests_probes agora::actors)
+  DEPENDS agora::tests_probes agora::actors agora::allocator)
 agora_program(probe-client SOURCES probe_client.cpp
-  DEPENDS agora::tests_probes agora::actors)
+  DEPENDS agora::tests_probes agora::actors agora::allocator)
 agora_program(actor_simulation
   SOURCES simulation_main.cpp ../seeds/seed_processes.cpp ../seeds/seed_program.cpp
   DEPENDS agora::tests_probes agora::actors_testing_actors)

@@ -168,6 +168,9 @@ def compare_rates(options):
             for process in others:
                 process.send_signal(how)
 
+        # Node.js compiles the handlers only under load.
+        if peer:
+            by_http(members, peer, [], 64, 15)
         for _ in range(options.rounds):
             for in_flight in (1, 256):
                 if peer:

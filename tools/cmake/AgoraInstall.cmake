@@ -9,7 +9,7 @@
 #   lib/                  the libraries behind agora::actors, agora::framework
 #                         and agora::testing; libmesos.so, if there is a JDK
 #   lib/cmake/agora/      the CMake package
-#   share/agora/proto/    the .proto files
+#   share/agora/          the .proto files, and agora::allocator's settings
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
@@ -43,7 +43,8 @@ function(agora_libraries_behind variable)
   set(${variable} ${found} PARENT_SCOPE)
 endfunction()
 
-agora_libraries_behind(libraries agora_actors agora_framework agora_testing)
+agora_libraries_behind(libraries agora_actors agora_allocator agora_framework
+                       agora_testing)
 foreach(library ${libraries})
   # agora_runtime_base is agora::runtime_base for those who find the package.
   string(REGEX REPLACE "^agora_" "" exported ${library})
@@ -56,6 +57,9 @@ install(CODE "agora_install_headers([[${PROJECT_SOURCE_DIR}]]
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/agora
         DESTINATION ${CMAKE_INSTALL_DATADIR}/agora/proto
         FILES_MATCHING PATTERN "*.proto")
+
+install(FILES ${CMAKE_CURRENT_LIST_DIR}/allocator.cpp
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/agora)
 
 install(TARGETS ${libraries} EXPORT agoraTargets)
 set(programs agora agora-actors agora-fetch agora-postgres agora-replay

@@ -62,11 +62,13 @@ endfunction()
 # What programs allocate with that live long or are busy. It takes malloc's
 # place when it is linked; the sanitizers have one of their own.
 add_library(agora_allocator INTERFACE)
+add_library(agora::allocator ALIAS agora_allocator)
 if(AGORA_JEMALLOC)
   find_library(AGORA_JEMALLOC_LIBRARY jemalloc REQUIRED)
   target_link_libraries(agora_allocator INTERFACE ${AGORA_JEMALLOC_LIBRARY})
   target_sources(agora_allocator INTERFACE
-    ${PROJECT_SOURCE_DIR}/tools/cmake/allocator.cpp)
+    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/tools/cmake/allocator.cpp>
+    $<INSTALL_INTERFACE:${CMAKE_INSTALL_DATADIR}/agora/allocator.cpp>)
 endif()
 
 # agora_library(<folder/name> [ACTORS] SOURCES... [DEPENDS...])

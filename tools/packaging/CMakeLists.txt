@@ -89,7 +89,7 @@ string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
   libcaf-dev libcli11-dev libcurl4-openssl-dev libisal-dev libprotobuf-dev
   libre2-dev librocksdb-dev libseccomp-dev libspdlog-dev libssl-dev
   libcctz-dev libext2fs-dev libyaml-cpp-dev prometheus-cpp-dev rapidjson-dev
-  libutfcpp-dev zlib1g-dev)
+  libjemalloc-dev libutfcpp-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBMESOS_DESCRIPTION
   "The native library of Mesos frameworks on the JVM, such as Spark.")
 set(CPACK_OUTPUT_CONFIG_FILE ${PROJECT_BINARY_DIR}/CPackConfig.cmake)

@@ -75,6 +75,9 @@ log_settings shard_log_settings() {
   settings.retained_entries = 1'000'000;
   settings.retained_bytes = uint64_t{256} << 20;
   settings.awaited_bytes = uint64_t{512} << 20;
+  // Storing a state costs more than logging it, so a busy actor's waits longer.
+  settings.gathered_ticks = 400;
+  settings.gathered_bytes = size_t{8} << 20;
   settings.read_back_bytes = uint64_t{1} << 20;
   return settings;
 }

@@ -64,7 +64,7 @@ void receipt_table::release(std::string key) {
   // member.
   constexpr size_t longest_key = 1'024;
   if (key.starts_with(keys::receipts) && key.size() <= longest_key)
-    state_.erase(std::move(key));
+    state_.discard(std::move(key));
 }
 
 void receipt_table::end_period(time_point now) {

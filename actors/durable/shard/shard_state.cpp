@@ -91,6 +91,13 @@ void shard_state::erase(std::string key) {
                            recent_change{std::nullopt, taken_entries_});
 }
 
+void shard_state::discard(std::string key) {
+  recent_.erase(key);
+  Change change;
+  change.set_key(std::move(key));
+  change_unread(std::move(change));
+}
+
 void shard_state::change_unread(Change change) {
   open_bytes_ += change.key().size() + change.value().size()
                  + write_batch::operation_overhead_bytes;

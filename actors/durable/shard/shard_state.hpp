@@ -27,8 +27,8 @@ result<stored_view> view_of(const log_storage& storage);
 status add_changes(const std::string& payload, write_batch& to);
 
 /// A shard's keys as its leader sees them: the stored ones, below all changes
-/// of this term. The store is up to a second behind the log, so a change stays
-/// in memory until a view has it. Otherwise an answered write would vanish.
+/// of this term. The store is seconds behind the log, so a change stays in
+/// memory until a view has it. Otherwise an answered write would vanish.
 class shard_state {
 public:
   /// @param stored Has all entries of earlier terms.
@@ -54,6 +54,9 @@ public:
 
   void put(std::string key, std::string value, bool is_new = false);
   void erase(std::string key);
+
+  /// An erasure that takes no memory. Reads may still find the stored value.
+  void discard(std::string key);
 
   /// Adds a change to keys that this leader does not read again.
   void change_unread(Change change);

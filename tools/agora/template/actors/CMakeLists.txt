@@ -13,7 +13,8 @@ target_include_directories(messages PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(messages PUBLIC agora::actors)
 
 add_executable(actors_program main.cpp)
-target_link_libraries(actors_program PRIVATE messages)
+# That is jemalloc. Leave it out for a sanitizer, which has its own.
+target_link_libraries(actors_program PRIVATE messages agora::allocator)
 set_target_properties(actors_program PROPERTIES OUTPUT_NAME my-actors)
 
 enable_testing()
