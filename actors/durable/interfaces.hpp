@@ -24,6 +24,8 @@ struct hand_over {};
 
 struct get_member_status {};
 
+struct await_idle {};
+
 /// The caller's answer to the keeper's Delivery or Join.
 struct peer_answer {
   /// In which the Delivery was sent; 0 for a Join.
@@ -39,6 +41,7 @@ struct keeper_companions;
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::asked)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::hand_over)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::get_member_status)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::await_idle)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::peer_answer)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(agora::shards::keeper_companions)
 
@@ -52,6 +55,8 @@ using caller_actor = dialing_owner<Replies>::extend<
   caf::reacts_to<asked>,
   // From typed handles.
   caf::replies_to<Request>::with<Answer>,
+  // From SIGTERM, once. Replies when no request is open.
+  caf::replies_to<await_idle>::with<caf::ok_atom>,
   // INTERNAL: requests may be overdue.
   caf::reacts_to<caf::tick_atom>,
   // INTERNAL: send what has gathered.

@@ -18,6 +18,7 @@ struct caller_state {
   /// By address.
   std::map<std::string, connector_actor> connectors;
   std::map<session_number, session_actor> sessions;
+  std::optional<caf::typed_response_promise<caf::ok_atom>> on_idle;
   bool is_flush_due = false;
   bool is_tick_due = false;
 };
@@ -57,6 +58,11 @@ void send_soon(caller_ptr self) {
     self->send(self, caf::flush_atom::value);
 }
 
+void report_idle(caller_ptr self) {
+  if (self->state.on_idle && self->state.router->is_idle())
+    std::exchange(self->state.on_idle, {})->deliver(caf::ok_atom::value);
+}
+
 void send_requests(caller_ptr self) {
   constexpr std::chrono::milliseconds tick_length{200};
   auto& state = self->state;
@@ -82,6 +88,7 @@ caller_actor::behavior_type caller(caller_ptr self, caller_options options) {
     [self](session_number from, Replies& replies) {
       auto has_standing = replies.has_standing();
       self->state.router->take_replies(from, std::move(replies));
+      report_idle(self);
       if (!has_standing)
         return;
       dial_members(self);
@@ -109,9 +116,16 @@ caller_actor::behavior_type caller(caller_ptr self, caller_options options) {
       send_soon(self);
       return promise;
     },
+    [self](await_idle) -> caf::result<caf::ok_atom> {
+      auto promise = self->make_response_promise<caf::ok_atom>();
+      self->state.on_idle = promise;
+      report_idle(self);
+      return promise;
+    },
     [self](caf::tick_atom) {
       self->state.is_tick_due = false;
       self->state.router->tick(self->clock().now());
+      report_idle(self);
       send_requests(self);
     },
     [self](caf::flush_atom) {

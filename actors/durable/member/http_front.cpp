@@ -94,24 +94,19 @@ result<json_call> make_call(const program_schema& schema,
   return made;
 }
 
-http_server::handler
-call_handler(schema_ptr schema, caller_actor caller,
-             std::shared_ptr<std::atomic<int>> open_calls) {
-  return [schema = std::move(schema), caller = std::move(caller),
-          open_calls = std::move(open_calls)](const http_request& request,
-                                              const http_reply_ptr& reply) {
+http_server::handler call_handler(schema_ptr schema, caller_actor caller) {
+  return [schema = std::move(schema), caller = std::move(caller)](
+           const http_request& request, const http_reply_ptr& reply) {
     auto call = read_call(*schema, request);
     if (!call)
       return reply->send(response_to(call.error()));
-    ++*open_calls;
-    auto done = [schema, open_calls, reply,
-                 type = std::move(call->reply)](const Answer& answer) {
-      auto failure = failure_of(answer);
-      reply->send(failure
-                    ? response_to(failure, answer.is_final())
-                    : json_with(200, schema->to_json(type, answer.body())));
-      --*open_calls;
-    };
+    auto done
+      = [schema, reply, type = std::move(call->reply)](const Answer& answer) {
+          auto failure = failure_of(answer);
+          reply->send(failure
+                        ? response_to(failure, answer.is_final())
+                        : json_with(200, schema->to_json(type, answer.body())));
+        };
     caf::anon_send(caller, asked{std::move(call->request), std::move(done)});
   };
 }

@@ -6,8 +6,6 @@
 #include "actors/durable/schema.hpp"
 #include "runtime/http/http_server.hpp"
 
-#include <atomic>
-
 namespace agora::shards {
 
 struct json_call {
@@ -23,9 +21,7 @@ result<json_call> make_call(const program_schema& schema,
                             std::string_view json, std::string_view key);
 
 /// Serves POST /TYPE/KEY/MESSAGE, at any member of any shard.
-/// @param open_calls Counts the calls that have no answer yet.
-http_server::handler call_handler(schema_ptr schema, caller_actor caller,
-                                  std::shared_ptr<std::atomic<int>> open_calls);
+http_server::handler call_handler(schema_ptr schema, caller_actor caller);
 
 /// Serves /status and /ready.
 http_server::handler status_handler(caf::actor_system& system,

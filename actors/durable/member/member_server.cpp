@@ -17,7 +17,6 @@
 
 #include <filesystem>
 #include <random>
-#include <thread>
 
 namespace agora::shards {
 
@@ -31,8 +30,7 @@ constexpr uint32_t http_connections = 4'096;
 struct running_member {
   std::vector<owned_actor> actors;
   keeper_actor keeper;
-  std::shared_ptr<std::atomic<int>> open_calls
-    = std::make_shared<std::atomic<int>>(0);
+  caller_actor caller;
   std::vector<std::unique_ptr<http_server>> servers;
 };
 
@@ -84,12 +82,14 @@ result<member_options> open_member(const member_settings& settings,
 
 /// So that an upgrade fails no call.
 void wind_down(caf::actor_system& system, const running_member& member) {
-  caf::scoped_actor {
-    system
-    } -> request(member.keeper, 3s, hand_over{})
-      .receive([](caf::ok_atom) {}, [](const caf::error&) {});
-  for (auto waited = 0ms; *member.open_calls > 0 && waited < 1s; waited += 5ms)
-    std::this_thread::sleep_for(5ms);
+  auto report = [](const caf::error& why) {
+    logfmt::warn("member ends early reason=\"{}\"", describe(why));
+  };
+  caf::scoped_actor self{system};
+  self->request(member.keeper, 3s, hand_over{})
+    .receive([](caf::ok_atom) {}, report);
+  self->request(member.caller, 1s, await_idle{})
+    .receive([](caf::ok_atom) {}, report);
 }
 
 result<running_node> start_member(const member_settings& settings,
@@ -111,15 +111,15 @@ result<running_node> start_member(const member_settings& settings,
   if (!node)
     return node.error();
   member->keeper = node->keeper;
+  member->caller = node->caller;
   member->actors.insert(member->actors.end(),
                         {own_actor(node->keeper), own_actor(node->log),
                          own_actor(node->caller), own_actor(node->gateway)});
   auto port = open_gate(system, node->gateway, std::move(*listener), guard);
   if (!port)
     return port.error();
-  if (auto bad = add_server(
-        *member, settings, settings.http_port, guard,
-        call_handler(options->schema, node->caller, member->open_calls)))
+  if (auto bad = add_server(*member, settings, settings.http_port, guard,
+                            call_handler(options->schema, node->caller)))
     return bad;
   if (auto bad = add_server(*member, settings, settings.status_port, nullptr,
                             status_handler(system, node->keeper)))
