@@ -145,9 +145,9 @@ void service_handler::replace_dead_member(uint32_t shard,
     auto may_go = actors.members() > 1 && !actors.logs.empty();
     for (uint32_t other = 0; other < actors.members(); ++other)
       may_go = may_go && (other == *member.number || is_voting(sight, other));
-    const std::chrono::seconds patience{
+    const std::chrono::seconds timeout{
       actors.wanted["replaceAfterSeconds"].integer()};
-    if (!may_go || member.host.empty() || cluster.now() < since + patience)
+    if (!may_go || member.host.empty() || cluster.now() < since + timeout)
       continue;
     since = cluster.now();
     require(cluster.replace_instance(app.id, member));

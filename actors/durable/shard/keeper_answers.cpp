@@ -13,7 +13,7 @@ namespace agora::shards {
 namespace {
 
 /// A frozen state keeps old data on the disk.
-constexpr std::chrono::minutes backup_patience{30};
+constexpr std::chrono::minutes backup_timeout{30};
 
 using answer_sender = std::function<void(const status&)>;
 
@@ -59,7 +59,7 @@ void confirm_backup(keeper_ptr self, uint64_t id, const frozen_state& frozen,
         if (!state.leader || !state.leader->end_hold(id))
           return answer(
             fail(errc::conflict, "a shard has gone on before all had paused"));
-        state.backup = {id, frozen, self->clock().now() + backup_patience};
+        state.backup = {id, frozen, self->clock().now() + backup_timeout};
         schedule_flush(self);
         answer({});
       },
@@ -84,7 +84,7 @@ Answer read_part(keeper_ptr self, const ReadPart& wanted) {
   if (!backup || backup->id != wanted.backup())
     return answer_with(fail(errc::conflict, "a shard has a new leader, or a "
                                             "newer backup has begun"));
-  backup->expires_at = self->clock().now() + backup_patience;
+  backup->expires_at = self->clock().now() + backup_timeout;
   Entry part;
   size_t bytes = 0;
   auto bad = backup->state.records->scan(

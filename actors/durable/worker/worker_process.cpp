@@ -92,9 +92,9 @@ result<schema_ptr> worker_process::start() {
     return fail(errc::launch_failed, "no socket for the worker");
   socket_.reset(ends[0]);
   unique_fd childs_end{ends[1]};
-  const timeval patience{turn_timeout.count(), 0};
-  ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &patience,
-               sizeof patience);
+  const timeval timeout{turn_timeout.count(), 0};
+  ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout,
+               sizeof timeout);
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, ends[1], keeper_descriptor);

@@ -68,11 +68,11 @@ class Service:
         deadline = time.monotonic() + self._timeout
         may_have_acted = False
         problem = ""
-        patience = ATTEMPT_SECONDS
+        attempt_seconds = ATTEMPT_SECONDS
         while (left := deadline - time.monotonic()) > 0:
             connection = None
             try:
-                connection = self._connect(min(left, patience))
+                connection = self._connect(min(left, attempt_seconds))
                 status, answer = _post(connection, path, body, headers)
             except (OSError, http.client.HTTPException, ValueError) as error:
                 may_have_acted |= connection is not None
@@ -81,7 +81,7 @@ class Service:
                 # The others lead to the same member. Or the handler is slow.
                 self.close()
                 if connection and isinstance(error, socket.timeout):
-                    patience *= 2
+                    attempt_seconds *= 2
             else:
                 self._idle.put(connection)
                 if status == 200:

@@ -42,7 +42,7 @@ json_value deletion_view(const DeletedRecord& record) {
                      {"volumes", std::move(volumes)}};
 }
 
-/// Somebody else's app may have had that id since. 0 if there is none.
+/// Another app may have had that id since. 0 if there is none.
 timestamp last_deletion_of_owned(const service_table& table,
                                  const std::string& id,
                                  const std::string& owner) {
