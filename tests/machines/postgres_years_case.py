@@ -271,7 +271,7 @@ def upgrade_operator(cluster, database):
         f"--base-image={REGISTRY}/patroni").stderr
 
 
-def rebuild_image(database):
+def rebuild_image(cluster, database):
     order = database.sql(ORDER)
     with measured(database, "its image is rebuilt", 1):
         assert "cannot open the data of 15" in database.tool(
@@ -324,5 +324,5 @@ def postgres_upgrade(cluster):
     """A database of the previous release gets TLS, and is upgraded to 17."""
     database = create_old_database(cluster)
     upgrade_operator(cluster, database)
-    rebuild_image(database)
+    rebuild_image(cluster, database)
     upgrade_under_writes(cluster, database)
