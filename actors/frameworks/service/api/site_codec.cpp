@@ -180,11 +180,12 @@ json_array describe_change(const service_change& change,
                           site_fields_of(*spec, table.scope));
     else if (before != nullptr)
       one = object_change(site_kind_of(*before), id, json_object{}, {});
+    if (one.is_null())
+      continue;
     if (const auto* lock
         = service != nullptr ? table.blocker_of(*service) : nullptr)
       one.set("lockedBy", lock->id);
-    if (!one.is_null())
-      changes.push_back(std::move(one));
+    changes.push_back(std::move(one));
   }
   return changes;
 }
