@@ -286,6 +286,16 @@ std::string database::secret(const std::string& kind) const {
   return secret_name(*this, kind, is_hidden && kind != "password");
 }
 
+status check_stays_rebuilt(const database& before, const json_value& wanted) {
+  if (!before.has_new_secrets || before.hides_secrets
+      || database{.id = before.id, .wanted = wanted}.has_watchers())
+    return {};
+  return fail(errc::conflict,
+              before.id
+                + " cannot return to an image of release 0.24; for its data of "
+                  "that time, use `agora-postgres restore --as`");
+}
+
 std::vector<std::string> database::store_secrets() const {
   std::vector names{secret_name(*this, "store", true)};
   if (!hides_secrets && !has_new_secrets)

@@ -150,6 +150,10 @@ constexpr int lock_seconds = 16;
 
 status check_id(const std::string& id);
 
+/// Members of 0.24 in place of rebuilt ones would give the superuser back to
+/// the database's group.
+status check_stays_rebuilt(const database& before, const json_value& wanted);
+
 /// Also refuses the ids that a database needs for its other apps and its job.
 status check_new_id(const std::string& id);
 

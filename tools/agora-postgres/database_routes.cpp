@@ -217,6 +217,8 @@ private:
       return error_response(400, text_of(wanted.error()));
     if (members.db.is_deleted)
       return error_response(409, members.db.id + " is deleted");
+    if (auto refusal = check_stays_rebuilt(members.db, *wanted))
+      return error_response(409, text_of(refusal));
     members.db.wanted = *wanted;
     return accepted(members, "database_changed");
   }

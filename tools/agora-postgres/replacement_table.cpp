@@ -83,6 +83,8 @@ status replacement_table::begin(const std::string& kind, const database& old,
                                 database members) {
   if (auto refusal = check_may_begin(old))
     return refusal;
+  if (auto refusal = check_stays_rebuilt(old, members.wanted))
+    return refusal;
   members.place = next_place;
   add(kind, old, table_.add(std::move(members))->db);
   return {};
@@ -94,6 +96,8 @@ status replacement_table::begin_undo(const database& old) {
   auto former = table_.at(old.id, undo_place);
   if (!former)
     return fail(errc::conflict, old.id + " has no former members to return to");
+  if (auto refusal = check_stays_rebuilt(old, former->db.wanted))
+    return refusal;
   if (auto refusal = former->move_to(next_place))
     return refusal;
   add("undo", old, former->db);

@@ -88,6 +88,8 @@ TEST(StoredPostgres, ARebuildTakesTheSuperuserFromTheGroup) {
   db.has_new_secrets = true;
   EXPECT_THAT(postgres::database::decode(db.encode())->store_secrets(),
               testing::ElementsAre("_postgres/shop/db/store-7"));
+  EXPECT_FALSE(postgres::check_stays_rebuilt(db, db.wanted));
+  EXPECT_TRUE(postgres::check_stays_rebuilt(db, json_object{{"version", 15}}));
 }
 
 TEST(StoredPostgres, TheStateOfTheFirstReleaseOpens) {
