@@ -55,7 +55,7 @@ using caller_actor = dialing_owner<Replies>::extend<
   caf::reacts_to<asked>,
   // From typed handles.
   caf::replies_to<Request>::with<Answer>,
-  // From SIGTERM, once. Replies when no request is open.
+  // From SIGTERM, once. Refuses new `asked`, and replies when none is open.
   caf::replies_to<await_idle>::with<caf::ok_atom>,
   // INTERNAL: requests may be overdue.
   caf::reacts_to<caf::tick_atom>,

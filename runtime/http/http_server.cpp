@@ -39,7 +39,10 @@ public:
       const std::lock_guard guard{mailbox_->mutex};
       mailbox_->context = nullptr;
     }
-    context_.stop();
+    // Behind the replies that were sent already, which would be lost.
+    asio::post(context_, [this] {
+      context_.stop();
+    });
     if (thread_.joinable())
       thread_.join();
   }

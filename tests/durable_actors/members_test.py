@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Real members under real faults. FAULTS=N sets their number."""
 import concurrent.futures
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -155,6 +157,36 @@ class CallersTest(MembersTest):
             self.assertEqual(
                 service.call(f"account/{key}", "Deposit", {"amount": amount}),
                 {"balance": amount})
+
+    def test_stopping_member_answers_each_call_that_has_acted(self):
+        members, _ = self.start(size=1)
+        members.variables.update(ACTORS_KEY="", ACTORS_TOKEN="")
+        member, = members.all
+        member.stop()
+        members.start()
+        answered = []
+
+        def call_until_refused():
+            link = http.client.HTTPConnection("127.0.0.1", member.ports[1])
+            with contextlib.closing(link), contextlib.suppress(OSError):
+                while True:
+                    link.request("POST", "/counter/a/Increment")
+                    with link.getresponse() as reply:
+                        reply.read()
+                        if reply.status == 200:
+                            answered.append(reply)
+
+        with concurrent.futures.ThreadPoolExecutor(16) as pool:
+            callers = [pool.submit(call_until_refused) for _ in range(16)]
+            eventually(lambda: len(answered) > 100)
+            member.stop(signal.SIGTERM)
+            for caller in callers:
+                caller.result()
+        members.start()
+        service = Service(members.url())
+        self.addCleanup(service.close)
+        self.assertEqual(service.call("counter/a", "Read")["value"],
+                         len(answered))
 
     def test_member_of_another_service_is_refused(self):
         members, _ = self.start(size=1)

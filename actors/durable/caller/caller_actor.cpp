@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/durable/caller/caller_actor.hpp"
 
+#include "actors/durable/rules.hpp"
 #include "actors/session/connector_actor.hpp"
 
 #include <caf/actor_system.hpp>
@@ -19,6 +20,8 @@ struct caller_state {
   std::map<std::string, connector_actor> connectors;
   std::map<session_number, session_actor> sessions;
   std::optional<caf::typed_response_promise<caf::ok_atom>> on_idle;
+  /// It takes no more from its member, which would never be idle under load.
+  bool is_stopping = false;
   bool is_flush_due = false;
   bool is_tick_due = false;
 };
@@ -103,6 +106,9 @@ caller_actor::behavior_type caller(caller_ptr self, caller_options options) {
       self->state.router->note_obstacle(failed.reason);
     },
     [self](asked& what) {
+      if (self->state.is_stopping)
+        return what.done(
+          answer_with(fail(errc::limit_reached, "this member is stopping")));
       self->state.router->ask(std::move(what), self->clock().now());
       send_soon(self);
     },
@@ -119,6 +125,7 @@ caller_actor::behavior_type caller(caller_ptr self, caller_options options) {
     [self](await_idle) -> caf::result<caf::ok_atom> {
       auto promise = self->make_response_promise<caf::ok_atom>();
       self->state.on_idle = promise;
+      self->state.is_stopping = true;
       report_idle(self);
       return promise;
     },
