@@ -185,8 +185,9 @@ namespace agora::durable::detail {
 // a state would fail every later turn.
 std::string bytes_of(const google::protobuf::Message& message) {
   auto bytes = message.SerializePartialAsString();
-  if (!std::unique_ptr<google::protobuf::Message> { message.New() }
-       -> ParseFromString(bytes))
+  const std::unique_ptr<google::protobuf::Message> copy{message.New()};
+  // An empty state deletes its actor, whatever fields are required.
+  if (!bytes.empty() && !copy->ParseFromString(bytes))
     throw std::runtime_error{"its " + message.GetTypeName()
                              + " has a string that is no UTF-8, lacks a "
                                "required field, or nests too deeply"};
