@@ -33,6 +33,9 @@ class DeployTest(unittest.TestCase):
         self.addCleanup(service.close)
         return service
 
+    def doctor(self):
+        return self.cluster.agora("doctor", check=False)
+
     def release(self, mark):
         return release(PROGRAM, mark, self.cluster.directory / f"bank-{mark}")
 
@@ -59,6 +62,9 @@ class DeployTest(unittest.TestCase):
             "the state of account was Account",
             self.actors("deploy", "/bank", self.release("x"), "--wait",
                         status=1))
+        eventually(lambda: "/bank/check" in self.doctor())
+        self.actors("deploy", "/bank", PROGRAM, "--wait")
+        eventually(lambda: "/bank/check" not in self.doctor())
         self.assertIn(
             "taken back",
             self.actors("deploy", "/bank", self.release("c"), "--wait",
@@ -77,14 +83,20 @@ class DeployTest(unittest.TestCase):
             "has data",
             self.actors("deploy", "/bank", PROGRAM, "--restore=bank.backup",
                         status=1))
+        self.check_restore_in_place()
+
+    def check_restore_in_place(self):
+        restore = ("deploy", "/bank", PROGRAM, "--restore=bank.backup")
         self.actors("destroy", "/bank")
-        self.actors("deploy", "/copy", PROGRAM, "--shards=2",
-                    "--restore=bank.backup")
-        check_sum(self.service("/copy"))
-        self.assertEqual(
-            len(
-                json.loads(self.actors("show", "/copy", "-o",
-                                       "json"))["shards"][0]["members"]), 1)
+        self.assertIn("needs --shards 2",
+                      self.actors(*restore, "--shards=1", status=2))
+        self.assertIn(
+            "no backup",
+            self.actors(*restore[:-1], "--restore=/bin/sh", status=2))
+        self.actors(*restore)
+        check_sum(self.service("/bank"))
+        shards = json.loads(self.actors("show", "/bank", "-ojson"))["shards"]
+        self.assertEqual([len(shard["members"]) for shard in shards], [1, 1])
 
     def check_dead_letter_is_seen(self):
         def says(*words):
@@ -93,7 +105,7 @@ class DeployTest(unittest.TestCase):
         eventually(lambda: "ready" in says("actors", "show", "/bank"))
         self.actors("call", "/bank", "counter/a", "Forward",
                     '{"to": "b", "fail": {}}')
-        eventually(lambda: "agora actors letters /bank" in says("doctor"))
+        eventually(lambda: "agora actors letters /bank" in self.doctor())
         self.assertRegex(says("explain", "app", "/bank/shard-0"),
                          r"Member \d leads")
         self.assertRegex(

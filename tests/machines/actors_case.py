@@ -164,5 +164,5 @@ def actors(cluster):
     cluster.agora("policy", "set", TENANT, "--user-namespace")
     cluster.tenant_token()
     copy = Bank(cluster, TENANT)
-    copy.agora(*copy.release("2"), "--shards=2", "--restore=bank.backup")
+    copy.agora(*copy.release("2"), "--restore=bank.backup")
     copy.agora("run", *copy.judge("sum"))

@@ -61,9 +61,11 @@ bool service_handler::is_complete() const {
 
 void service_handler::release(json_value program) const {
   auto& actors = watched.stored;
-  actors.refusal.clear();
+  auto was_refused = !std::exchange(actors.refusal, {}).empty();
   actors.candidate = {};
-  if (to_json(program) == to_json(actors.program))
+  // After a refusal it is checked again, or the doctor would keep reporting
+  // that.
+  if (!was_refused && to_json(program) == to_json(actors.program))
     return;
   ++actors.release;
   auto reports = apps();
@@ -103,8 +105,8 @@ void service_handler::follow_release() const {
       return;
     auto candidate = std::exchange(actors.candidate, {});
     if (check->is == verdict::failed) {
-      actors.refusal
-        = "the new program has failed its check: " + check->message;
+      actors.refusal = "the new program has failed its check, and `agora logs "
+                       + actors.check_id() + "` says why: " + check->message;
       return save();
     }
     if (actors.former.is_null())

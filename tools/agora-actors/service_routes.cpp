@@ -127,12 +127,14 @@ private:
       shards += watched.shards.size();
     if (shards > shards_limit)
       return fail(errc::conflict, "an operator has up to 80 shards");
+    return check_service_id(added.id);
+  }
+
+  [[nodiscard]] bool is_being_destroyed(const service& added) const {
     auto is_taken = cluster_.find_owned(added.check_id()).has_value();
     for (uint32_t shard = 0; shard < added.shards(); ++shard)
       is_taken = is_taken || cluster_.find_owned(added.app_id(shard));
-    return is_taken ? fail(errc::conflict,
-                           added.id + " is still being destroyed; try again")
-                    : check_service_id(added.id);
+    return is_taken;
   }
 
   response deploy(const request& asked) {
@@ -153,6 +155,11 @@ private:
     actors.wanted = std::move(*wanted);
     if (auto bad = is_new ? check_room(actors) : status{})
       return error_response(409, text_of(bad));
+    if (is_new && is_being_destroyed(actors)) {
+      auto refusal = error_response(503, id + " is still being destroyed");
+      refusal.headers["Retry-After"] = "1";
+      return refusal;
+    }
     auto restores = (*body)["restore"].is_true();
     if (restores && !actors.logs.empty())
       return error_response(409, id

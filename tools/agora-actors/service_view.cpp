@@ -47,12 +47,16 @@ std::pair<const char*, std::string> state_of(const service_handler& handler) {
   const auto& actors = handler.watched.stored;
   if (!actors.candidate.is_null())
     return {"pending", "the new program is checked against the stored data"};
+  auto text_of = [](const durable::owned_report& app) {
+    return app.message.starts_with(app.id) ? app.message
+                                           : app.id + ": " + app.message;
+  };
   for (const auto& app : handler.apps())
     if (app.is == durable::verdict::failed && actors.former.is_null())
-      return {"failed", app.id + ": " + app.message};
+      return {"failed", text_of(app)};
   for (const auto& app : handler.apps())
     if (app.is != durable::verdict::succeeded)
-      return {"pending", app.id + ": " + app.message};
+      return {"pending", text_of(app)};
   if (!handler.is_complete())
     return {"pending", "not all members vote yet"};
   if (actors.awaits_restore && !actors.loading_logs.empty())
@@ -112,7 +116,10 @@ durable::app_note note_of(const watched_service& watched, uint32_t shard) {
     {"It is a shard of the durable actors " + actors.id + '.'},
     problem_of(watched, shard)};
   if (!actors.refusal.empty())
-    note.lines.push_back("Its last release has failed: " + actors.refusal);
+    note.lines.push_back("Its last release has failed: " + actors.refusal
+                         + '.');
+  if (actors.awaits_restore)
+    note.lines.emplace_back("It serves no call until its restore has ended.");
   if (sight.status.is_null()) {
     note.lines.emplace_back("No leader answers.");
     return note;

@@ -138,7 +138,7 @@ agora_library(tools/agora_commands
           agora::actors_frameworks_definition_obstacles
           agora::actors_projects_planner
           agora::tools_agora_import agora::tools_agora_schema agora::volume_proto
-          agora::actors_web_routes
+          agora::actors_web_routes agora::shards_proto
           agora::actors_planning agora::tools_agora_scaffold
           agora::runtime_backup agora::runtime_isolation agora::tools_agora_advice
           agora::tools_agora_client agora::tools_agora_site agora::runtime_pattern

@@ -59,8 +59,10 @@ class Service:
         whose `code` is its name. OutcomeUnknown says that it may have acted.
         """
         kind, _, name = actor.partition("/")
-        if not name:
+        if not name or "/" in name:
             raise ValueError("an actor is TYPE/KEY, such as account/42")
+        if fields is not None and not isinstance(fields, Mapping):
+            raise TypeError('the fields are a dict, such as {"amount": 9}')
         path = "".join("/" + urllib.parse.quote(part, safe="")
                        for part in (kind, name, message))
         body = json.dumps(dict(fields or {}), allow_nan=False).encode()

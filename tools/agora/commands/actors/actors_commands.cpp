@@ -66,7 +66,12 @@ tool_exit handle_letters(const actors_request& asked) {
                        : status{})
     return report(refused);
   const auto* action = what.retries ? "retry" : what.drops ? "drop" : "list";
-  return run_printing(asked, {"letters", action, what.actor});
+  auto done = run_printing(asked, {"letters", action, what.actor});
+  if (done == tool_exit::ok && (what.retries || what.drops))
+    std::fputs(what.drops ? "these are dropped\n"
+                          : "these are sent again; any that fails returns\n",
+               stderr);
+  return done;
 }
 
 tool_exit print_url(const actors_request& asked) {
@@ -126,7 +131,7 @@ tool_exit destroy_actors(const actors_request& asked) {
            ? print_json(*done)
            : print_text(id
                         + " is destroyed; its volumes stay until `agora "
-                          "volume purge`\n");
+                          "volume purge`, which takes them after 30 minutes\n");
 }
 
 void add_deploy_options(command& cmd, app_settings& app,

@@ -1,11 +1,15 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
+#include "runtime/base/read_file.hpp"
+#include "runtime/base/record_io.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/contract/actor_members.hpp"
 #include "runtime/process/unique_fd.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/actors/actors_commands.hpp"
 #include "tools/agora/commands/logs/logs_command.hpp"
+
+#include "agora/shards/stored.pb.h"
 
 #include <fcntl.h>
 #include <thread>
@@ -53,11 +57,36 @@ result<bool> start_operator(const actors_request& asked) {
                              });
 }
 
-json_value deploy_body(const actors_request& asked, bool exists) {
+/// Read before a service is made, whose shards cannot change. 0 without a
+/// backup.
+result<uint32_t> shards_in_backup(const actors_settings& what) {
+  if (what.file.empty())
+    return 0U;
+  auto start = read_file(what.file, record_reader::record_limit);
+  if (start.error != 0 && start.error != EFBIG)
+    return fail(errc::invalid_config,
+                "cannot read " + what.file + ": "
+                  + std::generic_category().message(start.error));
+  record_reader records;
+  records.add(start.bytes);
+  auto record = records.next();
+  shards::BackupPart first;
+  if (!record || !*record || !first.ParseFromString(**record)
+      || first.shards() == 0)
+    return fail(errc::invalid_config,
+                what.file + " is damaged, or is no backup of durable actors");
+  if (what.shards && *what.shards != first.shards())
+    return fail(errc::invalid_config, what.file + " needs --shards "
+                                        + std::to_string(first.shards()));
+  return first.shards();
+}
+
+json_value deploy_body(const actors_request& asked, bool exists,
+                       uint32_t restored_shards) {
   const auto& what = asked.what;
   json_value body = json_object{{"restore", !what.file.empty()}};
-  if (what.shards)
-    body.set("shards", *what.shards);
+  if (what.shards || restored_shards > 0)
+    body.set("shards", what.shards.value_or(restored_shards));
   if (what.members || !exists)
     body.set("members",
              what.members ? *what.members : usual_members(asked.tool));
@@ -70,6 +99,18 @@ json_value deploy_body(const actors_request& asked, bool exists) {
   if (what.replace_after)
     body.set("replaceAfterSeconds", what.replace_after->count() / 1'000);
   return body;
+}
+
+/// It waits for an earlier service of that id to be gone.
+result<json_value> put_service(const actors_request& asked,
+                               const json_value& body) {
+  auto deadline = wait_clock::now() + std::chrono::minutes{2};
+  for (;; std::this_thread::sleep_for(poll_pause)) {
+    auto view = asked.ask("PUT", "/services" + asked.app.path(), body);
+    if (view || code_of(view.error()) != errc::unreachable
+        || wait_clock::now() > deadline)
+      return view;
+  }
 }
 
 /// Each shard reads the whole file, and takes its part.
@@ -111,7 +152,10 @@ result<json_value> await_service(const actors_request& asked, json_value view) {
       return fail(errc::conflict, "it is not ready: " + message);
     if (state == "awaits-restore") {
       if (auto failed = load_shards(asked, view))
-        return failed;
+        return fail(code_of(failed),
+                    text_of(failed) + "; " + asked.app.path()
+                      + " serves nothing until you repeat its restore, or "
+                        "destroy it");
       view.set("state", "pending");
       deadline = wait_clock::now() + asked.app.wait_timeout;
     } else if (!message.empty() && std::exchange(said, message) != message) {
@@ -129,14 +173,13 @@ result<json_value> await_service(const actors_request& asked, json_value view) {
 
 tool_exit deploy_actors(const actors_request& asked) {
   const auto& backup = asked.what.file;
-  if (!backup.empty() && ::access(backup.c_str(), R_OK) != 0)
-    return report(fail(errc::invalid_config, "cannot read " + backup));
-  auto program = ship_program(asked);
+  auto shards = shards_in_backup(asked.what);
+  auto program = shards ? ship_program(asked) : shards.error();
   auto exists = program ? start_operator(asked) : program.error();
   if (!exists)
     return report(exists.error());
-  auto view = asked.ask("PUT", "/services" + asked.app.path(),
-                        deploy_body(asked, *exists).set("program", *program));
+  auto body = deploy_body(asked, *exists, *shards);
+  auto view = put_service(asked, body.set("program", *program));
   if (view && (asked.app.wait || !backup.empty()))
     view = await_service(asked, std::move(*view));
   return show_answer(asked.tool, view, service_view);
