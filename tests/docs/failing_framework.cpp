@@ -36,7 +36,7 @@ void misbehave(caf::scheduled_actor* self, const std::string& how) {
 /// Sends `call` in both ways, and prints the answer to the request.
 template <class Self, class Driver, class Call, class Then>
 void send_too_much(Self self, const Driver& driver, const Call& call,
-                   Then then) {
+                   const Then& then) {
   self->send(driver, call);
   self->request(driver, caf::infinite, call)
     .then(then, [then](const caf::error& why) {
