@@ -26,7 +26,7 @@ foreach(cold agora_tests_probes probe-actors probe-client actor_simulation)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 
-add_test(NAME actor_simulation COMMAND actor_simulation --seeds 1-20)
+add_test(NAME actor_simulation COMMAND actor_simulation --seeds 421-440)
 math(EXPR timeout "900 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(actor_simulation PROPERTIES
   TIMEOUT ${timeout} LABELS simulation)

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: The Agora authors
 // SPDX-License-Identifier: Apache-2.0
 #include "actors/durable/rules.hpp"
+#include "actors/durable/shard/commit_queue.hpp"
 #include "actors/testing/test_actors_core.hpp"
 #include "tests/durable_actors/probes.hpp"
 
@@ -292,6 +293,32 @@ TEST_F(ShardTest, DamagedBackupIsRefused) {
               HasSubstr("cut short"));
   EXPECT_THAT(problem(whole, 2), HasSubstr("with 1 shards"));
   EXPECT_THAT(problem(whole, 1, version::incompatible), HasSubstr("misread"));
+}
+
+// The simulation has one caller, which never asks a leader that it knows to be
+// deposed.
+TEST(ShardReadTest, ReplyWaitsForABarrierThatWasAskedAfterItsCall) {
+  shards::commit_queue commits{0};
+  auto read = [&](uint64_t session) {
+    commits.add({session, {}});
+    commits.close_round("", 0);
+  };
+  auto answered = [&](bool has_passed) {
+    EXPECT_THAT(commits.take_replies(), testing::IsEmpty());
+    commits.barrier_ended(has_passed);
+    std::vector<uint64_t> sessions;
+    for (const auto& reply : commits.take_replies())
+      sessions.push_back(reply.session);
+    return sessions;
+  };
+  read(1);
+  ASSERT_TRUE(commits.take_barrier());
+  read(2);
+  EXPECT_THAT(answered(true), testing::ElementsAre(1));
+  ASSERT_TRUE(commits.take_barrier());
+  EXPECT_THAT(answered(false), testing::IsEmpty());
+  ASSERT_TRUE(commits.take_barrier());
+  EXPECT_THAT(answered(true), testing::ElementsAre(2));
 }
 
 TEST(ShardSchemaTest, RefusesOnlyChangesThatMisreadBytes) {

@@ -35,13 +35,14 @@ uint64_t letter_table::room() const {
   return most_.letters - std::min(fullest, most_.letters);
 }
 
-void letter_table::store_here(Letter letter, uint64_t now_ms) {
+void letter_table::store_here(Letter letter) {
   counters_.set_last_letter(counters_.last_letter() + 1);
   counters_.set_waiting(counters_.waiting() + 1);
   counters_.set_waiting_bytes(counters_.waiting_bytes() + letter.body().size());
   letter.set_number(counters_.last_letter());
   auto key = numbered(keys::inbox, letter.number());
-  if (auto due = letter.due_ms(); due > now_ms) {
+  // Also one that is due by now: the next leader's clock may be behind.
+  if (auto due = letter.due_ms(); due > 0) {
     key = numbered(numbered(keys::timers, due), letter.number());
     timers_from_ = std::min(timers_from_, key);
     next_timer_ms_ = std::min(next_timer_ms_.value_or(due), due);
@@ -51,10 +52,10 @@ void letter_table::store_here(Letter letter, uint64_t now_ms) {
   state_.put(std::move(key), letter.SerializeAsString(), true);
 }
 
-void letter_table::send(Letter letter, uint64_t now_ms) {
+void letter_table::send(Letter letter) {
   auto to = shard_of(letter.actor(), outboxes_.size());
   if (to == shard_)
-    return store_here(std::move(letter), now_ms);
+    return store_here(std::move(letter));
   counters_.set_last_letter(counters_.last_letter() + 1);
   counters_.set_outgoing(counters_.outgoing() + 1);
   counters_.set_outgoing_bytes(counters_.outgoing_bytes()
@@ -66,7 +67,7 @@ void letter_table::send(Letter letter, uint64_t now_ms) {
              letter.SerializeAsString(), true);
 }
 
-status letter_table::receive(Delivery delivery, uint64_t now_ms) {
+status letter_table::receive(Delivery delivery) {
   // Outgoing letters do not count, or two full shards would wait for each
   // other.
   if (counters_.waiting() + counters_.dead() >= most_.letters
@@ -77,7 +78,7 @@ status letter_table::receive(Delivery delivery, uint64_t now_ms) {
     if (letter.number() <= counters_.received(from))
       continue;
     counters_.set_received(from, letter.number());
-    store_here(std::move(letter), now_ms);
+    store_here(std::move(letter));
   }
   return {};
 }
@@ -140,7 +141,7 @@ void letter_table::bury(stored_letter failed, const std::string& failure) {
              failed.letter.SerializeAsString(), true);
 }
 
-void letter_table::settle(const Settle& settle, uint64_t now_ms) {
+void letter_table::settle(const Settle& settle) {
   for (auto number : settle.numbers()) {
     auto key = numbered(keys::dead, number);
     auto stored = state_.get(key);
@@ -153,7 +154,7 @@ void letter_table::settle(const Settle& settle, uint64_t now_ms) {
                                 - letter.body().size());
     letter.clear_failure();
     if (settle.retries())
-      store_here(std::move(letter), now_ms);
+      store_here(std::move(letter));
   }
 }
 

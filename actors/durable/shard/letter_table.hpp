@@ -33,11 +33,11 @@ public:
   uint64_t room() const;
 
   /// Stores a letter of this shard's actors.
-  void send(Letter letter, uint64_t now_ms);
+  void send(Letter letter);
 
   /// Stores those of another shard's letters that have not arrived before.
   /// @returns errc::limit_reached.
-  status receive(Delivery delivery, uint64_t now_ms);
+  status receive(Delivery delivery);
 
   /// Due letters that were not returned before, up to `count` and a few MiB.
   std::vector<stored_letter> take_due(uint64_t now_ms, size_t count);
@@ -53,7 +53,7 @@ public:
   /// Makes it a dead letter instead.
   void bury(stored_letter failed, const std::string& failure);
 
-  void settle(const Settle& settle, uint64_t now_ms);
+  void settle(const Settle& settle);
 
   /// The oldest letters for another shard, up to the number `last`.
   Delivery head_of_outbox(uint32_t to, uint64_t last);
@@ -72,7 +72,7 @@ private:
     std::optional<uint64_t> oldest = 0;
   };
 
-  void store_here(Letter letter, uint64_t now_ms);
+  void store_here(Letter letter);
 
   shard_state& state_;
   Counters& counters_;

@@ -123,10 +123,10 @@ private:
   void store_state(const std::string& actor, Outcome& outcome);
 
   // shard_requests.cpp
-  Answer answer_member(Request& request, shard_time now);
+  Answer answer_member(Request& request);
   Answer inspect(const std::string& actor);
   Answer list_facts();
-  status take_delivery(Delivery& delivery, shard_time now);
+  status take_delivery(Delivery& delivery);
   status load(const std::string& payload);
 
   const shard_settings settings_;

@@ -27,7 +27,7 @@ void shard_machine::take_request(uint64_t session, Request request,
       hold_ = hold{request.hold(), now.steady + longest_hold};
     hold_->unanswered.push_back(reply_to(session, request.number(), {}));
   } else {
-    auto answer = answer_member(request, now);
+    auto answer = answer_member(request);
     commits_.add(reply_to(session, request.number(), std::move(answer)));
     if (state_.open_bytes() >= part_bytes)
       close_round();
@@ -37,10 +37,10 @@ void shard_machine::take_request(uint64_t session, Request request,
       reply_to(session, request.number(), answer_with(refusal)));
 }
 
-Answer shard_machine::answer_member(Request& request, shard_time now) {
+Answer shard_machine::answer_member(Request& request) {
   switch (request.kind_case()) {
     case Request::kDelivery:
-      return answer_with(take_delivery(*request.mutable_delivery(), now));
+      return answer_with(take_delivery(*request.mutable_delivery()));
     case Request::kInspect:
       return inspect(request.inspect());
     case Request::kListFacts:
@@ -51,7 +51,7 @@ Answer shard_machine::answer_member(Request& request, shard_time now) {
       return answer_with(view);
     }
     case Request::kSettle:
-      letters_.settle(request.settle(), now.wall_ms);
+      letters_.settle(request.settle());
       has_new_counters_ = true;
       return {};
     case Request::kLoad:
@@ -62,12 +62,12 @@ Answer shard_machine::answer_member(Request& request, shard_time now) {
   }
 }
 
-status shard_machine::take_delivery(Delivery& delivery, shard_time now) {
+status shard_machine::take_delivery(Delivery& delivery) {
   if (delivery.from() >= settings_.logs.size()
       || delivery.log() != settings_.logs[delivery.from()])
     return fail(errc::wrong_cluster, "the letters are of another service");
   has_new_counters_ = true;
-  return letters_.receive(std::move(delivery), now.wall_ms);
+  return letters_.receive(std::move(delivery));
 }
 
 Answer shard_machine::inspect(const std::string& actor) {

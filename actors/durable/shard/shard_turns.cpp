@@ -176,7 +176,7 @@ void shard_machine::end_turn(Outcome outcome, shard_time now) {
     // The clock's reading is rounded down, and a timer must not be early.
     if (letter.due_ms() > 0)
       letter.set_due_ms(now.wall_ms + 1 + letter.due_ms());
-    letters_.send(std::move(letter), now.wall_ms);
+    letters_.send(std::move(letter));
   }
   if (!turn.is_letter()) {
     outcome.mutable_answer()->set_is_final(true);
