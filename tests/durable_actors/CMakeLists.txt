@@ -26,6 +26,7 @@ foreach(cold agora_tests_probes probe-actors probe-client actor_simulation)
   target_compile_options(${cold} PRIVATE ${AGORA_COLD_CODE})
 endforeach()
 
+# Seed 433 restores an overdue timer under a slower clock.
 add_test(NAME actor_simulation COMMAND actor_simulation --seeds 421-440)
 math(EXPR timeout "900 * ${AGORA_TEST_PATIENCE}")
 set_tests_properties(actor_simulation PROPERTIES
