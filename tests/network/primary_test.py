@@ -51,6 +51,15 @@ class PrimaryTest(fixture.TwoMachinesTest):
         return " ".join(one["problem"] for one in report["findings"]
                         if one["check"] in ("primary", "network"))
 
+    def other_primary(self):
+        """A slow restart can move it to the master's and client's machine."""
+        hosts = self.primaries("/cache/redis")
+        if hosts == [self.one.address]:
+            self.site.tool("exec", "/cache/sentinel", "--", "redis-cli", "-p",
+                           "26379", "sentinel", "failover", "main")
+        elif len(hosts) == 1:
+            return hosts[0]
+
     def test_a_tenants_name_leads_to_the_only_claimant(self):
         self.site.agora("tenant", "create", "a")
         web, = self.deploy(app("a:/web", self.one))
@@ -112,7 +121,7 @@ class PrimaryTest(fixture.TwoMachinesTest):
         wait("it is replicated",
              lambda: redis("get a", "replicas.redis") == "1")
         self.assertIn("READONLY", redis("set a 2", "replicas.redis"))
-        [host] = self.primaries("/cache/redis")
+        host = wait("the primary is on another machine", self.other_primary)
         with ThreadPoolExecutor() as pool:
             blocked = pool.submit(
                 client.shell, "redis-cli -h redis blpop nothing 0 2>&1")
