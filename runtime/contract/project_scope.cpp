@@ -2,15 +2,34 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/contract/project_scope.hpp"
 
+#include "runtime/base/digits.hpp"
 #include "runtime/base/text_file.hpp"
 #include "runtime/base/words.hpp"
 #include "runtime/contract/backup_jobs.hpp"
+#include "runtime/contract/secret_references.hpp"
 #include "runtime/contract/task_names.hpp"
 #include "runtime/resources/named_volumes.hpp"
 
 #include <algorithm>
 
 namespace agora {
+
+namespace {
+
+/// A database of 0.24 has these two in its group until it is rebuilt. Each
+/// opens the way to its repository's keys, and so to other groups' backups.
+bool opens_superuser(const std::string& reference) {
+  constexpr std::string_view store = "store-";
+  auto name = secret_of(reference);
+  name.remove_prefix(name.rfind('/') + 1);
+  uint64_t created = 0;
+  return name == "superuser"
+         || (name.starts_with(store)
+             && read_decimal(name.substr(store.size()), created)
+             && created > UINT32_MAX);
+}
+
+} // namespace
 
 bool project_scope::contains(std::string_view id) const {
   if (group.empty())
@@ -28,6 +47,12 @@ bool project_scope::has_role(std::string_view role) const {
 
 bool project_scope::has_secret(std::string_view name) const {
   return contains(std::string{name.starts_with('/') ? "" : "/"}.append(name));
+}
+
+bool project_scope::may_use_secret(std::string_view name) const {
+  return group.empty()
+         || (has_secret(name)
+             && std::ranges::none_of(references_in(name), opens_superuser));
 }
 
 bool project_scope::has_volume(std::string_view role,

@@ -38,6 +38,10 @@ struct project_scope {
   /// @param name With or without the first slash.
   bool has_secret(std::string_view name) const;
 
+  /// Whether its token may set that secret, or give it to a task.
+  /// @param name It may have a version, or be a template.
+  bool may_use_secret(std::string_view name) const;
+
   bool has_volume(std::string_view role, std::string_view persistence_id) const;
 
   /// Only for a task of a framework whose scope passes has_role(). A project's

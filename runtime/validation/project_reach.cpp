@@ -13,7 +13,7 @@ namespace {
 std::string reach_of_secret(const project_scope& project,
                             const v1::Secret& secret) {
   const auto& name = secret.reference().name();
-  return project.has_secret(name) ? "" : "the secret " + name;
+  return project.may_use_secret(name) ? "" : "the secret " + name;
 }
 
 std::string reach_of_stored_secret(const project_scope& project,

@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import datetime
+import json
 import re
 import shlex
 import shutil
@@ -13,6 +14,7 @@ import s3_server
 from host import REGISTRY, until
 from lifecycle_cases import PREVIOUS
 from postgres_case import await_write, measured, suffer
+from postgres_project_case import Project
 from postgres_replace_case import await_step, kill_operator, replace
 from postgres_site import Database, add_repository, publish_old_base
 
@@ -253,6 +255,19 @@ def create_old_database(cluster):
     return database
 
 
+def keep_superuser_from_project(cluster):
+    shop = Project(cluster)
+    names = re.findall(r"shop/db/(?:superuser|store-\d+)",
+                       cluster.agora("secret", "list"))
+    assert len(names) >= 2, names
+    for name in names:
+        (cluster.directory / "nosy.json").write_text(json.dumps(
+            {"id": "/shop/nosy", "image": f"{REGISTRY}/patroni", "cmd": "env",
+             "env": {"A": {"secret": name}}}))
+        assert f"the secret {name}" in shop.tool(
+            "job", "deploy", "nosy.json").stderr
+
+
 def upgrade_operator(cluster, database):
     def tasks():
         return {task["task_id"]["value"]
@@ -266,6 +281,7 @@ def upgrade_operator(cluster, database):
         database.must("update", "/shop/db", "--keep-days=7")
     assert len(members) == 3 and tasks() == members, (members, tasks())
     assert "--rebuild" in database.must("show", "/shop/db")
+    keep_superuser_from_project(cluster)
     assert "--rebuild" in database.tool(
         "upgrade", "/shop/db", "--to=17",
         f"--base-image={REGISTRY}/patroni").stderr

@@ -261,6 +261,24 @@ class ProjectReleasesTest(ProjectsBase):
         self.ci("project", "rollback", "older", "--wait")
         self.assertEqual(self.running(), ("1", "1", "12"))
 
+    def test_a_token_gets_no_secret_of_a_databases_superuser(self):
+        store = "store-1767225600000000000"
+        for name in "superuser", store, "store-2":
+            self.agora("secret", "set", f"shop/db/{name}", stdin="sesame")
+
+        def deploy(source):
+            return self.tool("job", "deploy", "-", token=self.shop,
+                             stdin=json.dumps(self.job(
+                                 "/shop/nosy", env={"A": {"secret": source}})))
+
+        for source in ("shop/db/superuser", "/shop/db/superuser",
+                       f"shop/db/{store}", "shop/=a${db/superuser}"):
+            self.assertIn("cannot give", deploy(source).stderr, source)
+        self.assertEqual(deploy("shop/db/store-2").returncode, 0)
+        self.agora("job", "destroy", "/shop/nosy")
+        self.assertFails("only for the project", "secret", "set",
+                         "shop/db/superuser", stdin="mine", token=self.shop)
+
     def test_a_release_has_only_its_callers_rights(self):
         self.begin("rights")
         job = self.job("/rights/a", env={"A": {"secret": "victim/key"}})

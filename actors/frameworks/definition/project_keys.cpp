@@ -38,7 +38,7 @@ std::string reach_of_names(const project_scope& project, const App& app) {
       return "the volume " + name;
   for (const auto& entry : app.http().paths())
     if (const auto& rule = entry.second;
-        rule.has_users() && !project.has_secret(rule.users().secret()))
+        rule.has_users() && !project.may_use_secret(rule.users().secret()))
       return "the secret " + rule.users().secret();
   if (auto reach = reach_of_ids(project, app.dependencies()); !reach.empty())
     return reach;
@@ -61,7 +61,7 @@ std::string reach_of_names(const project_scope& project, const App& app) {
 std::string reach_of_process(const project_scope& project, const App& app,
                              bool in_pod) {
   for (const auto& [name, secret] : app.secrets()) {
-    if (!project.has_secret(secret.source()))
+    if (!project.may_use_secret(secret.source()))
       return "the secret " + secret.source();
     // In the app's backup jobs, this name stands for the repository's password.
     if (name.starts_with(backup_jobs::secret_prefix))

@@ -33,7 +33,7 @@ bool is_listed_for(const project_scope& project,
   const auto& name = record.secret().name();
   return !project
          || (record.has_secret() && project.has_role(record.secret().role())
-             && (project.has_secret(name)
+             && (project.may_use_secret(name)
                  || name.starts_with(backup_jobs::secret_prefix)));
 }
 

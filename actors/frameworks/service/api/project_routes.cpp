@@ -110,7 +110,7 @@ bool is_project_sample(const project_scope& project, json_value sample) {
                                 })
          && std::ranges::all_of(asked.user_lists(),
                                 [&](const auto& name) {
-                                  return project.has_secret(name);
+                                  return project.may_use_secret(name);
                                 })
          && std::ranges::all_of(asked.tasks(), [&](const auto& task) {
               return reach_of(project, task, true).empty();

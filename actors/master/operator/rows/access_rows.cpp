@@ -53,8 +53,9 @@ status own_token(const access_check& check) {
 status own_secret(const access_check& check) {
   const auto& secret = check.request.set_secret();
   auto project = project_of(check.who);
-  return check.for_project(project.has_role(secret.role())
-                           && project.has_secret(without_mark(secret.name())));
+  return check.for_project(
+    project.has_role(secret.role())
+    && project.may_use_secret(without_mark(secret.name())));
 }
 
 status own_compared_secrets(const access_check& check) {
@@ -62,7 +63,7 @@ status own_compared_secrets(const access_check& check) {
   auto project = project_of(check.who);
   auto is_own = project.has_role(asked.role()) && !asked.values().empty();
   for (const auto& entry : asked.values())
-    is_own = is_own && project.has_secret(entry.first);
+    is_own = is_own && project.may_use_secret(entry.first);
   return check.for_project(is_own);
 }
 

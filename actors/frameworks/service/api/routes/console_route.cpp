@@ -17,7 +17,7 @@ void limit_to_project(App& task, const project_scope& project) {
   const auto whole = task;
   auto& secrets = *task.mutable_secrets();
   for (const auto& [key, secret] : whole.secrets())
-    if (!project.has_secret(secret.source()))
+    if (!project.may_use_secret(secret.source()))
       secrets.erase(key);
   for (const auto& [variable, key] : whole.secret_env())
     if (!secrets.contains(key))
