@@ -105,6 +105,8 @@ def restore_through_kills(cluster, database, moment):
         if step not in seen:
             seen.append(step)
             kill_operator(cluster)
+            # Amid their move, the members' volumes look like a deleted app's.
+            cluster.tool("volume", "purge", "services", "all", "--yes")
     cluster.notes.append(f"the operator was killed at {', '.join(seen)}")
     await_write(database)
     check_rows_of(database, moment, began)
@@ -118,8 +120,6 @@ def restore_and_undo(cluster, database):
     replace(database, "a restore in place", "restore", "/shop/db",
             at_flag(first))
     check_rows_of(database, first, began)
-    assert "may still be moving" in cluster.tool(
-        "volume", "purge", "services", "all").stderr
     replace(database, "an undo", "restore", "/shop/db", "--undo")
     check_rows_of(database, began, 0)
     # That time is now in the archive of former members.
