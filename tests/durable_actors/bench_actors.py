@@ -265,6 +265,30 @@ def time_transfers():
               round(statistics.median(times) * 1e6), "microseconds")
 
 
+def time_upgrade():
+    """Restarts each member in turn, while 256 writes are in flight."""
+    with Members() as members:
+        members.found()
+        client = subprocess.Popen(
+            [BIN / "probe-client", members.url(), "write", "10000", "256",
+             "600000"], stdout=subprocess.PIPE)
+        members.callback(client.kill)
+        service = Service(members.url())
+        eventually(lambda: service.call("counter/load-0", "Read"))
+        for member in members.all:
+            member.stop(signal.SIGTERM)
+            member.start()
+            members.await_ready()
+        assert client.poll() is None, "the load has ended too soon"
+        figures = client.communicate(timeout=300)[0].split()
+        assert client.returncode == 0, "a call has failed"
+        snapshots = sum(member.log().count("snapshot begins")
+                        for member in members.all)
+        print(f"an upgrade at {float(figures[0]):.0f} writes a second:",
+              f"{snapshots} snapshots, and the longest call took",
+              f"{int(figures[2]) / 1e6:.2f} s")
+
+
 def measure_footprint(options):
     with Members() as members:
         members.found()
@@ -290,7 +314,7 @@ def main():
     parser = argparse.ArgumentParser(prog="tools/bench-actors",
                                      description=__doc__)
     parser.add_argument("parts", nargs="*",
-                        help="rates, transfers or footprint")
+                        help="rates, transfers, upgrade or footprint")
     parser.add_argument("--modules", type=pathlib.Path,
                         help="node_modules with Restate's server and SDK")
     parser.add_argument("--partitions", type=int, default=3, help="of Restate")
@@ -300,6 +324,7 @@ def main():
     options = parser.parse_args()
     parts = {
         "rates": lambda: compare_rates(options), "transfers": time_transfers,
+        "upgrade": time_upgrade,
         "footprint": lambda: measure_footprint(options)}
     for name in options.parts or parts:
         parts[name]()

@@ -198,6 +198,10 @@ class CallersTest(MembersTest):
         with self.assertRaises(agora.Refused):
             Service(url.replace("sesame",
                                 "wrong")).call("account/a", "GetBalance")
+        with self.assertRaisesRegex(ValueError, "TYPE/KEY"):
+            Service(url).call("account", "GetBalance")
+        with self.assertRaisesRegex(TypeError, "are a dict"):
+            Service(url).call("account/a", "Deposit", '{"amount": 9}')
 
 
 class StoredTest(MembersTest):

@@ -130,8 +130,8 @@ tool_exit destroy_actors(const actors_request& asked) {
   return asked.tool.json()
            ? print_json(*done)
            : print_text(id
-                        + " is destroyed; its volumes stay until `agora "
-                          "volume purge`, which takes them after 30 minutes\n");
+                        + " is destroyed; its volumes stay, and in 30 minutes "
+                          "`agora volume purge` can delete them\n");
 }
 
 void add_deploy_options(command& cmd, app_settings& app,
