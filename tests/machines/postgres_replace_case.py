@@ -125,8 +125,12 @@ def restore_and_undo(cluster, database):
     # That time is now in the archive of former members.
     restore_through_kills(cluster, database, second)
     database.await_ready()
+    until("the new operator has listed the backups",
+          lambda: " full " in database.must("backups", "/shop/db"))
     listed = database.must("backups", "/shop/db")
-    assert " full " in listed and "former members" in listed, listed
+    assert "former members" in listed, listed
+    for first, last in re.findall(r"from (.*) to (.*)\.", listed):
+        assert first <= last, listed
 
 
 def import_dumps(cluster, database):

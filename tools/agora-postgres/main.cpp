@@ -92,9 +92,14 @@ status show(const admin_tool& agora, const arguments& given) {
 
 void print_reach(const std::string& title, const json_value& archive,
                  moment since) {
-  if (auto first = archive["firstBackup"].number(); first > 0)
-    std::cout << title << " reaches from " << time_text(std::max(first, since))
-              << " to " << time_text(archive["archivedAt"].number()) << ".\n";
+  auto first = archive["firstBackup"].number();
+  if (first == 0)
+    return;
+  auto from = std::max(first, since);
+  // New members have last archived before they began to serve.
+  auto to = std::max(from, archive["archivedAt"].number());
+  std::cout << title << " reaches from " << time_text(from) << " to "
+            << time_text(to) << ".\n";
 }
 
 status list_backups(const admin_tool& agora, const arguments& given) {
