@@ -41,6 +41,7 @@ result<api_server> start_api(api_options& options,
   limits.guard = options.guard;
   limits.login_prefix = options.extend ? "/agora/sso/" : "";
   limits.upload_prefix = options.extend ? uploads::route : "";
+  limits.push_prefix = options.extend ? uploads::git_route : "";
   limits.upload_bytes = uploads::bytes_limit;
   limits.stranger_requests = options.extend ? 1'000 : 0;
   limits.reword_error = options.reword_error;

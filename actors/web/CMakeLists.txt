@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 agora_library(actors/web_routes
   SOURCES api/answer_codec.cpp api/api_document.cpp api/api_routes.cpp
-          api/route_binding.cpp
+          api/route_binding.cpp projects/git_codec.cpp
   DEPENDS agora::actors_master_decisions agora::runtime_http_client
           agora::runtime_json agora::planning_proto agora::compose_proto)
 target_compile_options(agora_actors_web_routes PRIVATE ${AGORA_COLD_CODE})
@@ -24,7 +24,10 @@ agora_library(actors/web ACTORS
           planning_access.cpp
           planning_routes.cpp
           projects/project_routes.cpp
+          projects/push_cache.cpp
+          projects/push_route.cpp
           projects/request_access.cpp
+          projects/sender_pool.cpp
           projects/upload_request.cpp
           projects/upload_route.cpp
           restore_route.cpp

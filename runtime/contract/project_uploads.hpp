@@ -12,6 +12,7 @@ namespace agora::uploads {
 
 /// Before the project's name.
 inline constexpr const char* route = "/agora/v1/projects/";
+inline constexpr const char* git_route = "/git/";
 
 inline constexpr size_t bytes_limit = size_t{128} << 20;
 
@@ -38,5 +39,18 @@ inline constexpr const char* files = "files";
 /// files already.
 inline constexpr const char* archive = "archive";
 inline constexpr const char* project = "project";
+
+/// In `files`: the body of a push.
+inline constexpr const char* push = "push";
+
+/// In a push's cache: git's objects, and an empty file for each commit whose
+/// whole history is among them.
+inline constexpr const char* objects = "objects";
+inline constexpr const char* commits = "commits";
+
+inline constexpr bool is_commit_id(std::string_view id) {
+  return id.size() == 40
+         && id.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
 
 } // namespace agora::uploads

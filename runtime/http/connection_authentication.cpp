@@ -11,6 +11,9 @@ void http_connection::authenticate() {
   if (!given)
     return on_authenticated(given.error(), {});
   shown_.token = given->token;
+  if (const auto& prefix = server_.options.push_prefix;
+      !prefix.empty() && parser_->get().target().starts_with(prefix))
+    given->name.clear();
   if (!transport_ && !server_.options.guard->options().allows_plaintext
       && !server_.options.guard->options().serves_executors)
     return refuse(400, "This port needs HTTPS");

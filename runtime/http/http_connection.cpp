@@ -34,8 +34,10 @@ http_response server_error(int status, const std::string& message) {
 
 bool is_upload(const http::request_header<>& head,
                const http_server_options& options) {
-  return !options.upload_prefix.empty() && head.method() == http::verb::put
-         && head.target().starts_with(options.upload_prefix);
+  auto is_post = head.method() == http::verb::post;
+  const auto& prefix = is_post ? options.push_prefix : options.upload_prefix;
+  return (is_post || head.method() == http::verb::put) && !prefix.empty()
+         && head.target().starts_with(prefix);
 }
 
 } // namespace

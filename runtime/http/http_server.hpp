@@ -103,6 +103,9 @@ struct http_server_options {
   /// that declares more than `upload_bytes` is refused.
   std::string upload_prefix;
   size_t upload_bytes = 0;
+  /// A POST to a target that begins with this is an upload too; empty for none.
+  /// There the user of Basic may have any name, as git's users expect.
+  std::string push_prefix;
   /// An upload holds one of its handler's few places. So it is closed once it
   /// has fallen `upload_timeout` behind this rate; being ahead earns nothing.
   size_t upload_bytes_per_second = size_t{10} << 10;

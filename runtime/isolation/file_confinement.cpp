@@ -8,12 +8,13 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <fcntl.h>
 #include <unistd.h>
 
 namespace agora {
 
-status confine_files(const std::filesystem::path& writable,
+status confine_files(const std::vector<std::filesystem::path>& writable,
                      const std::vector<std::filesystem::path>& readable) {
   // All rights of Landlock's first version, which Linux 5.13 has.
   constexpr uint64_t all = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1U) - 1;
@@ -38,7 +39,13 @@ status confine_files(const std::filesystem::path& writable,
     allow(path, std::filesystem::is_directory(path, ignored)
                   ? of_files | LANDLOCK_ACCESS_FS_READ_DIR
                   : of_files);
-  if (!allow(writable, all & ~special)
+  auto allow_writing = [&](const std::filesystem::path& path) {
+    return allow(path, std::filesystem::is_directory(path, ignored)
+                         ? all & ~special
+                         : LANDLOCK_ACCESS_FS_READ_FILE
+                             | LANDLOCK_ACCESS_FS_WRITE_FILE);
+  };
+  if (!std::ranges::all_of(writable, allow_writing)
       || ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0
       || ::syscall(SYS_landlock_restrict_self, rules.get(), 0) != 0)
     return fail(errc::permission_denied,

@@ -10,11 +10,11 @@
 namespace agora {
 
 /// Limits, by Landlock and for good, which files this thread and all that it
-/// starts can open. In `writable` they can make only files, directories and
-/// links. A further call can only take more away.
+/// starts can open. In a directory of `writable` they can make only files,
+/// directories and links. A further call can only take more away.
 /// @param readable Those that do not exist are skipped.
 /// @returns errc::permission_denied if the kernel lacks Landlock.
-status confine_files(const std::filesystem::path& writable,
+status confine_files(const std::vector<std::filesystem::path>& writable,
                      const std::vector<std::filesystem::path>& readable);
 
 } // namespace agora

@@ -36,6 +36,7 @@ from postgres_replace_case import postgres_replace
 from postgres_years_case import postgres_upgrade, postgres_years
 from production import Production
 from project_upgrade_case import upgrade_project
+from push_case import push
 from rebalance_case import rebalance
 from release_case import releases
 from safe_defaults_case import (RentedCluster, safe_defaults,
@@ -56,7 +57,7 @@ UNSHARE = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid",
 SKIPPED = 77
 LONGEST = {"https", "mix", "whole-story"}
 WITH_HTTPS = {"https", "first-day", "first-week", "story", "upgrade-story",
-              "whole-story", "safe-defaults", "safe-defaults-upgraded"}
+              "whole-story", "safe-defaults", "safe-defaults-upgraded", "push"}
 # These cases upgrade from the previous release, which tools/test-long builds.
 UPGRADES = {"upgrade", "upgrade-leader-last", "upgrade-story", "whole-story",
             "safe-defaults-upgraded", "postgres-upgrade", "upgrade-project"}
@@ -72,6 +73,7 @@ STARTS = {upgrade: start_previous_release, https: start_with_acme,
           upgrade_leader_last: start_previous_release,
           upgrade_project: start_previous_with_init,
           whole_story: start_with_init, actors: start_plain,
+          push: start_with_name,
           safe_defaults_upgraded: start_previous_with_init}
 for further in (cluster_network, compose, daily_work, replace_servers, volumes,
                 backfill, python, rebalance, releases, ship, sleep,

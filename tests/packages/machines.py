@@ -19,7 +19,7 @@ ROOT = SOURCE / "build" / "debian-root"
 # `agorad init` installs these. The machines find them in apt's cache.
 SERVER_PACKAGES = ("containernetworking-plugins", "haproxy", "iptables", "lego",
                    "skopeo", "umoci", "conntrack", "iproute2", "nftables",
-                   "wireguard-tools", "runc")
+                   "wireguard-tools", "runc", "git")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive"}
 

@@ -125,7 +125,9 @@ agora_library(tools/agora_commands
           commands/compose/settings_commands.cpp
           commands/compose/settings_release.cpp commands/compose/shim_job.cpp
           commands/compose/up_command.cpp commands/compose/upload_planner.cpp
-          commands/compose/upload_sender.cpp
+          commands/compose/upload_confinement.cpp
+          commands/compose/upload_sender.cpp commands/compose/push_sender.cpp
+          commands/compose/pushed_commit.cpp
           commands/new_command.cpp
           commands/actors/actors_commands.cpp commands/actors/actors_deploy.cpp
           commands/actors/actors_views.cpp commands/actors/program_image.cpp

@@ -330,7 +330,7 @@ result<running_node> start(const master_node_settings& settings,
  authority = *security ? (*security)->authority : nullptr](mesos::router& routes, mesos::master_handles& own) {
     web::add_web_api(routes, own, leader, AGORA_VERSION, web_ui_files());
     auto projects = web::add_project_routes(
-      routes, own, std::filesystem::absolute(work_dir / "uploads"));
+      routes, own, std::filesystem::absolute(work_dir));
     auto keeper = keep_images(images, work_dir, authority, routes, own);
     return std::make_shared<std::tuple<std::shared_ptr<void>, owned_actor, owned_actor>>(
       std::move(projects), std::move(keeper),

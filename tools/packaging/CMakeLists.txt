@@ -75,7 +75,7 @@ set(CPACK_DEBIAN_AGORA_DESCRIPTION
   "Master, agent, service framework, discovery and the admin tool.")
 set(CPACK_DEBIAN_AGORA_PACKAGE_DEPENDS "adduser, ca-certificates, nftables, tzdata")
 set(CPACK_DEBIAN_AGORA_PACKAGE_RECOMMENDS
-  "conntrack, iproute2, logrotate, openssh-client, restic, rsync, wireguard-tools")
+  "conntrack, git, iproute2, logrotate, openssh-client, restic, rsync, wireguard-tools")
 set(CPACK_DEBIAN_AGORA_PACKAGE_SUGGESTS
   "containernetworking-plugins, haproxy, iptables, lego, runc, skopeo, umoci, wireguard-go")
 file(GLOB scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian/*)

@@ -86,6 +86,9 @@ status project_eraser::choose_variables() {
     unset_variables_.set(name.text(), json_value{});
     remover_.also_listed.emplace_back("variable", name.text());
   }
+  has_branch_ = !(*stored)["branch"].is_null();
+  if (has_branch_)
+    remover_.also_listed.emplace_back("branch", (*stored)["branch"].text());
   // The caller may not see those projects, and they may be down for now.
   std::vector<std::string> errors;
   for (const auto& share : (*stored)["shares"].members())
@@ -137,6 +140,8 @@ status project_eraser::erase() {
   if (!unset_variables_.members().empty())
     if (auto failed = releases_.set_variables(unset_variables_))
       return failed;
+  if (auto failed = has_branch_ ? releases_.set_branch("") : status{})
+    return failed;
   return releases_.forget();
 }
 

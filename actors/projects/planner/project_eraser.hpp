@@ -36,6 +36,7 @@ private:
   release_client releases_{project_.scheduler, project_.group};
   master_edit secret_removals_;
   json_value unset_variables_ = json_object{};
+  bool has_branch_ = false;
 };
 
 } // namespace agora::compose

@@ -3,6 +3,7 @@
 #include "actors/projects/planner/project_release.hpp"
 
 #include "actors/projects/site/site_applier.hpp"
+#include "runtime/contract/project_uploads.hpp"
 #include "runtime/contract/release.hpp"
 
 #include <algorithm>
@@ -22,6 +23,10 @@ std::string project_release::signature() const {
   return project_.request_id + (tag.empty() ? "" : "-" + tag);
 }
 
+double project_release::age_seconds() const {
+  return std::chrono::duration<double>{project_.now - read_at_}.count();
+}
+
 status project_release::load() {
   const auto& asked = project_.request;
   if (read_at_ == instant::min())
@@ -34,6 +39,7 @@ status project_release::load() {
   for (const auto& release : list)
     if (release["request"].text() == signature())
       number_ = static_cast<uint32_t>(release["number"].number());
+  history_refusal_ = refusal_by_history(list);
   secrets_ = (*all)["secrets"];
   was_overtaken_ = false;
   // If there is none, the search for its images says so.
@@ -53,11 +59,30 @@ status project_release::check_newest() const {
   const std::chrono::duration<double, std::milli> age{
     (*all)["latestAgeMs"].number()};
   if (list.empty() || age.count() <= 0 || age >= project_.now - read_at_)
-    return {};
+    return refusal_by_history(list);
   return fail(errc::conflict,
               "Release " + to_json(list.front()["number"])
                 + " was started later than this one, and may have newer "
                   "sources; to replace it, run `up` again");
+}
+
+status project_release::refusal_by_history(const json_array& releases) const {
+  const auto& history = project_.request.history();
+  auto current = std::ranges::find_if(releases, [](const json_value& release) {
+    return release["state"].text() != "FAILED";
+  });
+  if (history.empty() || number_ != 0 || current == releases.end())
+    return {};
+  const auto& named = (*current)["commit"].text();
+  // `up` appends "-dirty".
+  auto commit = named.substr(0, named.find('-'));
+  if (!uploads::is_commit_id(commit) || std::ranges::count(history, commit) > 0)
+    return {};
+  return fail(errc::conflict,
+              "release " + to_json((*current)["number"]) + " has the commit "
+                + commit.substr(0, 7)
+                + ", which this branch lacks; pull first, or replace it with "
+                  "`git push -o force`");
 }
 
 /// Null if the scheduler cannot keep it.
@@ -81,11 +106,10 @@ void project_release::add_origin(json_value& request) const {
   static_assert(this_release == 25, "only 0.24 refuses the keys below");
   if (secrets_.is_null())
     return;
-  const std::chrono::duration<double> age = project_.now - read_at_;
   request.set("request", signature())
     .set("source", source())
     .set("reusesSource", asked.action() == ProjectRequest::RELEASE_SETTINGS)
-    .set("ageSeconds", age.count())
+    .set("ageSeconds", age_seconds())
     .set("yields", yields_);
 }
 
@@ -116,7 +140,8 @@ status project_release::apply(site_plan& plan, const site_objects& wanted) {
   if (plan.changes.empty() && latest_["state"].text() == "SUCCEEDED") {
     // A new ${NAME} in a file may change nothing until that variable is set.
     if (auto kept = source(); !kept.is_null())
-      if (auto failed = client().set_source(latest_["number"], kept);
+      if (auto failed
+          = client().set_source(latest_["number"], kept, age_seconds());
           failed && code_of(failed) != errc::conflict)
         return failed;
     return project_.apply(plan);

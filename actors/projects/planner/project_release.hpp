@@ -19,8 +19,14 @@ public:
   /// must not go unnoticed.
   status load();
 
-  /// Refuses now what apply() would refuse for the age of its sources.
+  /// Refuses now what apply() would refuse for the age or history of its
+  /// sources.
   [[nodiscard]] status check_newest() const;
+
+  /// Refuses a push that would take a teammate's commit out of production.
+  [[nodiscard]] status check_history() const {
+    return history_refusal_;
+  }
 
   /// See site_plan::awaited.
   /// @param wanted All that `plan` was made of.
@@ -60,6 +66,8 @@ public:
 
 private:
   [[nodiscard]] std::string signature() const;
+  [[nodiscard]] double age_seconds() const;
+  [[nodiscard]] status refusal_by_history(const json_array& releases) const;
   void add_origin(json_value& request) const;
   [[nodiscard]] json_value source() const;
   [[nodiscard]] json_value request_for(const site_plan& plan,
@@ -72,6 +80,7 @@ private:
   bool yields_ = !project_.is_forced;
   /// Null if there is none.
   json_value latest_;
+  status history_refusal_;
   json_value secrets_;
   /// The release whose images it runs; null for none.
   json_value promoted_;

@@ -69,14 +69,22 @@ status release_client::set_shares(const json_value& changes) {
   return api_.change({"PATCH", route_ + "/shares", changes});
 }
 
+status release_client::set_branch(const std::string& name) {
+  return api_.change(
+    {"PUT", route_ + "/branch", json_object{{"branch", name}}});
+}
+
 result<json_value> release_client::source() {
   return api_.get(route_ + "/source");
 }
 
 status release_client::set_source(const json_value& release,
-                                  const json_value& source) {
+                                  const json_value& source,
+                                  double age_seconds) {
   return api_.change({"PUT", route_ + "/source",
-                      json_object{{"release", release}, {"source", source}}});
+                      json_object{{"release", release},
+                                  {"source", source},
+                                  {"ageSeconds", age_seconds}}});
 }
 
 } // namespace agora::compose

@@ -36,7 +36,7 @@ public:
   /// Its last successful release, as list() has it.
   result<json_value> last_success();
 
-  /// {variables, secrets, shares}.
+  /// {variables, secrets, shares, branch}.
   result<json_value> variables();
 
   /// @param changes By name; null removes one.
@@ -45,10 +45,16 @@ public:
   /// @param changes By a secret's name: the projects that may name it.
   status set_shares(const json_value& changes);
 
+  /// @param name Empty: the project takes no pushes.
+  status set_branch(const std::string& name);
+
   /// {release, commit, source, jobs} of its latest release.
   result<json_value> source();
 
-  status set_source(const json_value& release, const json_value& source);
+  /// For a command that has changed nothing.
+  /// @param age_seconds Since it has begun.
+  status set_source(const json_value& release, const json_value& source,
+                    double age_seconds);
 
 private:
   scheduler_api api_;

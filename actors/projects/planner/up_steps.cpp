@@ -43,6 +43,8 @@ private:
     if (auto failed = release.load())
       return failed;
     adopt_traces();
+    if (auto refused = release.check_history())
+      return refused;
     if (auto failed = project.load())
       return failed;
     const auto& asked = project.request;

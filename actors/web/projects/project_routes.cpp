@@ -9,6 +9,7 @@
 #include "actors/web/api/answer_codec.hpp"
 #include "actors/web/destinations.hpp"
 #include "actors/web/leader_routes.hpp"
+#include "actors/web/projects/push_route.hpp"
 #include "actors/web/projects/request_access.hpp"
 #include "actors/web/projects/upload_route.hpp"
 #include "runtime/base/utf8.hpp"
@@ -181,8 +182,9 @@ struct request_routes {
 
 } // namespace
 
-std::shared_ptr<void> add_project_routes(router& routes, master_handles& node,
-                                         std::filesystem::path directory) {
+std::shared_ptr<void>
+add_project_routes(router& routes, master_handles& node,
+                   const std::filesystem::path& directory) {
   auto open = std::make_shared<std::atomic<size_t>>();
   node.add_metrics = [open, others = node.add_metrics](auto& all) {
     if (others)
@@ -194,17 +196,23 @@ std::shared_ptr<void> add_project_routes(router& routes, master_handles& node,
     node, compose::spawn_projects(*node.system, open), stop.get_token()};
   auto serve_request = leader_routes{routes, node}.at_leader(
     std::bind_front(&request_routes::serve, requests));
-  auto serve_upload = upload_handler(node, std::move(directory));
+  auto senders = std::make_shared<sender_pool>(node, directory / "uploads");
   routes.add("agora/v1/projects", permission::operate, lane::quick,
              for_projects<mesos::route_handler>([=](exchange& asked) {
                const auto& method = asked.request.method;
                return method == "PUT"
                           || (method == "DELETE"
                               && asked.target.path.size() < 2)
-                        ? serve_upload(asked)
+                        ? serve_upload(*senders, asked)
                         : serve_request(asked);
              }),
              "GET, POST, PUT, DELETE");
+  routes.add("git", permission::operate, lane::quick,
+             for_projects<mesos::route_handler>(
+               [senders, caches = directory / "pushes"](exchange& asked) {
+                 return serve_push(*senders, caches, asked);
+               }),
+             "GET, POST");
   return {nullptr, [stop, owned = own_actor(requests.projects)](void*) {
             std::stop_source{stop}.request_stop();
           }};

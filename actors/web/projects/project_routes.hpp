@@ -9,10 +9,11 @@
 namespace agora::web {
 
 /// Starts the projects actor, and adds the routes below /agora/v1/projects: the
-/// requests of a project, and its upload and removal.
-/// @param directory For the uploads in progress. It is emptied.
+/// requests of a project, and its upload and removal. Also /git, for pushes.
+/// @param directory Gets `uploads`, which is emptied, and `pushes`.
 /// @returns what ends the actor with its last copy.
-std::shared_ptr<void> add_project_routes(router& routes, master_handles& node,
-                                         std::filesystem::path directory);
+std::shared_ptr<void>
+add_project_routes(router& routes, master_handles& node,
+                   const std::filesystem::path& directory);
 
 } // namespace agora::web

@@ -50,7 +50,7 @@ result<json_value> typed_parameters(const http_fields& query) {
     const auto* field
       = planning::ProjectUpload::descriptor()->FindFieldByName(name);
     if (field == nullptr || field->number() <= 2 || name == "removes"
-        || !all[name].is_null() || !is_utf8(text)
+        || name == "push" || !all[name].is_null() || !is_utf8(text)
         || text.find('\0') != std::string::npos)
       return fail(errc::invalid_argument,
                   "the parameter " + quoted_excerpt(name)
@@ -65,19 +65,17 @@ result<json_value> typed_parameters(const http_fields& query) {
 
 } // namespace
 
-result<planning::ProjectUpload> read_upload_request(const exchange& asked) {
+result<planning::ProjectUpload>
+read_upload_request(const principal_ptr& who, std::string name,
+                    const http_fields& parameters) {
   constexpr size_t name_bytes = 200;
   constexpr uint32_t timeout_limit = 3'600;
-  if (asked.target.path.size() != 1)
-    return fail(errc::not_found, "send it to /agora/v1/projects/NAME");
-  auto name = asked.target.path[0];
   planning::ProjectUpload wish;
-  auto given = typed_parameters(asked.target.query);
+  auto given = typed_parameters(parameters);
   if (auto bad = given ? from_json(to_json(*given), wish) : given.error())
     return bad;
   constexpr size_t id_bytes = 6;
   wish.set_project(name);
-  wish.set_removes(asked.request.method == "DELETE");
   if (!wish.has_request())
     wish.set_request(encode_hex(secure_random(id_bytes)));
   if (!uploads::is_request_id(wish.request()))
@@ -88,8 +86,7 @@ result<planning::ProjectUpload> read_upload_request(const exchange& asked) {
   if (wish.wait_timeout() == 0 || wish.wait_timeout() > timeout_limit)
     return fail(errc::invalid_argument, "wait_timeout must be from 1 to 3600");
   std::ranges::replace(name, '_', '-');
-  if (auto project = project_of(asked.who());
-      !project.contains_group("/" + name))
+  if (auto project = project_of(who); !project.contains_group("/" + name))
     return outside_of(project);
   return wish;
 }
@@ -105,19 +102,14 @@ status check_upload_room(const fs::path& directory) {
   return {};
 }
 
-status receive_upload(const exchange& asked, const fs::path& directory,
-                      planning::ProjectUpload& wish) {
-  std::error_code unmade;
-  fs::create_directories(directory / uploads::project, unmade);
-  std::ofstream file{directory / uploads::archive, std::ios::binary};
-  std::string head;
+status store_upload_body(const exchange& asked, const fs::path& path) {
+  std::ofstream file{path, std::ios::binary};
   size_t bytes = 0;
   while (auto part = asked.reply->read_body()) {
-    head += part->substr(0, 2 * tar_block_bytes - head.size());
     bytes += part->size();
     if (bytes > uploads::bytes_limit)
       return fail(errc::too_large, "a project's archive has at most 128 MiB");
-    if (auto full = check_upload_room(directory))
+    if (auto full = check_upload_room(path.parent_path()))
       return full;
     file << *part;
   }
@@ -125,8 +117,18 @@ status receive_upload(const exchange& asked, const fs::path& directory,
   // files.
   if (!asked.reply->is_open())
     return fail(errc::invalid_argument, "the upload was interrupted");
-  if (!file.flush())
-    return fail(errc::io_failed, "this master cannot store the upload");
+  return file.flush()
+           ? status{}
+           : fail(errc::io_failed, "this master cannot store the upload");
+}
+
+status receive_upload(const exchange& asked, const fs::path& directory,
+                      planning::ProjectUpload& wish) {
+  if (auto failed = store_upload_body(asked, directory / uploads::archive))
+    return failed;
+  std::string head(2 * tar_block_bytes, 0);
+  std::ifstream file{directory / uploads::archive, std::ios::binary};
+  head.resize(file.read(head.data(), std::ssize(head)).gcount());
   if (is_archive(head)) {
     if (!wish.has_commit())
       wish.set_commit(commit_in(head));
@@ -135,8 +137,9 @@ status receive_upload(const exchange& asked, const fs::path& directory,
   if (head.empty() || head.find('\0') != std::string::npos)
     return fail(errc::invalid_argument,
                 "send a tar file, perhaps gzipped, or a Compose file");
+  std::error_code ignored;
   fs::rename(directory / uploads::archive,
-             directory / uploads::project / "compose.yaml", unmade);
+             directory / uploads::project / "compose.yaml", ignored);
   return {};
 }
 

@@ -8,12 +8,19 @@
 
 #include <filesystem>
 
-// From a PUT /agora/v1/projects/NAME to the input of its sender.
+// From an upload or a push to the input of its sender.
 
 namespace agora::web {
 
-/// Reads and checks the path and the parameters.
-result<planning::ProjectUpload> read_upload_request(const exchange& asked);
+/// Checks a project's name and the parameters.
+result<planning::ProjectUpload>
+read_upload_request(const principal_ptr& who, std::string name,
+                    const http_fields& parameters);
+
+/// Writes the body into that file. It blocks.
+/// @returns errc::too_large, after which the file has the body's beginning.
+status store_upload_body(const exchange& asked,
+                         const std::filesystem::path& path);
 
 /// Writes the body into `directory`, and takes the commit from it if `wish`
 /// names none. It blocks.

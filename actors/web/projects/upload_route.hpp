@@ -2,17 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actors/web/master_routes.hpp"
-
-#include <filesystem>
+#include "actors/web/projects/sender_pool.hpp"
 
 namespace agora::web {
 
-/// Serves PUT and DELETE of /agora/v1/projects/NAME, on any master. A confined
-/// child reads the body, and sends the leader the same request as the admin
-/// tool, with the caller's token. The answer is what that child has printed.
-/// @param directory For the uploads in progress. It is emptied.
-mesos::route_handler upload_handler(const master_handles& node,
-                                    std::filesystem::path directory);
+/// Serves PUT and DELETE of /agora/v1/projects/NAME, on any master. The answer
+/// is what the sender has printed.
+answer serve_upload(sender_pool& senders, const exchange& asked);
 
 } // namespace agora::web

@@ -62,6 +62,7 @@ project set shop --file production.env --secret STRIPE_KEY
 project set shop CHECKOUT=off --release --wait
 project unset shop TAG
 project share shop db/password reports
+project branch shop main
 project variables shop --show-values
 tasks --app /shop --all
 logs /shop -f --since 10m --grep timeout

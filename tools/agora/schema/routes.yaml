@@ -214,8 +214,9 @@ routes:
     GET /agora/projects/{project}/variables: {name: getVariables, does: Gives the variables of a project's Compose files, needs: operate, 200: {keys: {variables: {map: text}, secrets: [text], shares: {map: [text]}}}}
     PATCH /agora/projects/{project}/variables: {name: setVariables, does: "Sets variables, or removes those that are null", takes: [dryRun], body: object, 200: object}
     PATCH /agora/projects/{project}/shares: {name: setShares, does: Says which other projects may name each secret, takes: [dryRun], body: {map: [text]}, 200: object}
+    PUT /agora/projects/{project}/branch: {name: setBranch, does: Names the branch whose pushes are released, takes: [dryRun], body: {keys: {branch: text}, required: [branch]}, 200: object}
     GET /agora/projects/{project}/source: {name: getSource, does: Gives the Compose files that the latest release keeps, needs: operate, 200: {keys: {release: count, commit: text, source: object, jobs: {map: object}}}}
-    PUT /agora/projects/{project}/source: {name: setSource, does: Replaces them by files that give the same definitions, takes: [dryRun], body: {keys: {release: count, source: object}, required: [release, source]}, 200: object}
+    PUT /agora/projects/{project}/source: {name: setSource, does: Replaces them by files that give the same definitions, takes: [dryRun], body: {keys: {release: count, source: object, ageSeconds: {type: number}}, required: [release, source]}, 200: object}
     POST /agora/projects/{project}/sent-files: {name: announceUpload, does: "Announces files for a bind's volume, so that a rollback withdraws them", takes: [dryRun], body: {keys: {volume: text, stamp: text}, required: [volume, stamp]}, 200: object}
     GET /agora/console/{id}: {name: getConsole, does: Gives the definition of a job that idles in a container like the app's, needs: operate, 200: object}
 

@@ -207,7 +207,7 @@ std::vector<std::string> missing_packages(const setup_request& request) {
   const auto& planned = request.own;
   std::vector<std::string> missing{"iptables", "runc", "skopeo", "umoci"};
   if (planned.record.is_server) {
-    missing.emplace_back("lego");
+    missing.insert(missing.end(), {"git", "lego"});
     if (const auto& discovery = planned.node("discovery");
         discovery.values.at("haproxy") == "true"
         && !discovery.values.contains("haproxy-program"))

@@ -52,7 +52,7 @@ subject subject_of(std::string_view action) {
                 "get_release", "roll_back_project", "forget_project",
                 "get_console", "get_variables", "set_variables", "set_shares",
                 "get_source", "set_source", "cancel_release",
-                "announce_upload"}))
+                "announce_upload", "set_branch"}))
     return subject::service_or_group;
   // clang-format on
   if (is_among({"create_group", "update_group", "list_health"}))

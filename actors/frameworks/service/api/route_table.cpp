@@ -120,6 +120,7 @@ constexpr auto all = std::to_array<http_route<state_handler>>({
   {"PATCH", "agora/projects/?/variables", "set_variables",
    operate, {set_variables}},
   {"PATCH", "agora/projects/?/shares", "set_shares", operate, {set_shares}},
+  {"PUT", "agora/projects/?/branch", "set_branch", operate, {set_branch}},
   {"GET", "agora/projects/?/source", "get_source", operate, {get_source}},
   {"PUT", "agora/projects/?/source", "set_source", operate, {set_source}},
   {"POST", "agora/projects/?/sent-files", "announce_upload",

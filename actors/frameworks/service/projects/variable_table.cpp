@@ -12,7 +12,8 @@ bool has_secret_settings(const VariablesRecord& record) {
 }
 
 bool has_no_settings(const VariablesRecord& record) {
-  return record.values().empty() && !has_secret_settings(record);
+  return record.values().empty() && !record.has_branch()
+         && !has_secret_settings(record);
 }
 
 std::string settings_key(const VariablesRecord& record) {

@@ -15,6 +15,8 @@ struct release_flags {
   bool rolls_back = false;
   /// The project whose images it runs.
   std::string images_from;
+  /// See ProjectRequest.
+  std::vector<std::string> history;
 };
 
 /// The flags of `up` and `down` that app_settings lacks.

@@ -8,9 +8,9 @@
 #include "runtime/contract/project_uploads.hpp"
 #include "runtime/isolation/file_confinement.hpp"
 #include "runtime/isolation/host_program.hpp"
-#include "runtime/security/client_credentials.hpp"
 #include "tools/agora/client/services_client.hpp"
 #include "tools/agora/commands/compose/config_command.hpp"
+#include "tools/agora/commands/compose/upload_confinement.hpp"
 #include "tools/agora/commands/site/site_commands.hpp"
 
 #include <algorithm>
@@ -26,32 +26,26 @@ namespace fs = std::filesystem;
 
 /// tar may read only the system's programs besides, and then nothing may.
 status unpack_confined(const fs::path& upload) {
-  // Libraries and OpenSSL's settings are loaded on first use.
-  static_cast<void>(process_credentials());
-  static_cast<void>(http_exchange({"GET", "", {}, {}, {}}, {}));
-  if (auto bad = confine_files(
-        upload, {"/usr", "/bin", "/lib", "/lib64", "/etc/ld.so.cache",
-                 "/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf"}))
+  if (auto bad = confine_with_programs({upload}))
     return bad;
   std::error_code ignored;
+  fs::current_path(upload / uploads::project, ignored);
   if (auto archive = upload / uploads::archive; fs::exists(archive, ignored)) {
-    host_program tar{{find_host_program("tar"), "--extract", "--no-same-owner",
-                      "--no-same-permissions", "--file", archive, "--directory",
-                      upload / uploads::project}};
-    tar.deadline = std::chrono::steady_clock::now() + std::chrono::minutes{2};
+    auto tar = unpacker({"tar", "--extract", "--no-same-owner",
+                         "--no-same-permissions", "--file", archive,
+                         "--directory", upload / uploads::project});
     if (auto done = run_host_program(tar); !done)
       return fail(errc::invalid_argument,
                   "the archive cannot be unpacked: " + text_of(done.error()));
     fs::remove(archive, ignored);
+    // As in the archives of Git's hosts, all may lie in one folder.
+    if (const std::vector<fs::directory_entry> top(
+          fs::directory_iterator{".", ignored}, {});
+        top.size() == 1 && fs::is_directory(top[0].symlink_status(ignored)))
+      fs::current_path(top[0], ignored);
   }
-  fs::current_path(upload / uploads::project, ignored);
-  // As in the archives of Git's hosts, all may lie in one folder.
-  if (const std::vector<fs::directory_entry> top(
-        fs::directory_iterator{".", ignored}, {});
-      top.size() == 1 && fs::is_directory(top[0].symlink_status(ignored)))
-    fs::current_path(top[0], ignored);
-  return confine_files(upload, {"/usr/share/zoneinfo", "/etc/hosts",
-                                "/etc/resolv.conf", "/etc/nsswitch.conf"});
+  return confine_files({upload}, {"/usr/share/zoneinfo", "/etc/hosts",
+                                  "/etc/resolv.conf", "/etc/nsswitch.conf"});
 }
 
 /// Without the process's own variables, which have the caller's token.

@@ -25,6 +25,8 @@ struct settings_arguments {
   std::vector<std::string> files;
   std::vector<std::string> secrets;
   std::string shared;
+  std::string branch;
+  bool ends_pushes = false;
   bool shows_values = false;
   bool releases = false;
   release_flags release;
@@ -156,6 +158,22 @@ struct settings_call {
     });
     return project.set_shares(json_object{{name, std::move(others)}});
   }
+
+  status name_branch() {
+    if (with.ends_pushes && !with.branch.empty())
+      return fail(errc::invalid_config, "give a branch or --unset, not both");
+    if (with.ends_pushes || !with.branch.empty())
+      return project.set_branch(with.branch);
+    auto stored = project.variables();
+    if (!stored)
+      return stored.error();
+    const auto& name = (*stored)["branch"];
+    if (name.is_null())
+      return fail(errc::not_found, with.project + " has no production branch");
+    return write_output((tool.json() ? to_json(json_object{{"branch", name}})
+                                     : printable(name.text()))
+                        + "\n");
+  }
 };
 
 void add_release_options(command& change, app_settings& app,
@@ -216,6 +234,11 @@ void add_settings_commands(command& project, const tool_settings& tool,
     "OTHER", with->words, "...",
     "all projects that may name it, or '*'; none ends the sharing");
   share.on_run(run(&settings_call::share));
+  auto& branch
+    = add("branch", "Shows or sets the branch that `git push` releases.");
+  branch.argument("BRANCH", with->branch, "such as main", false);
+  branch.flag("--unset", with->ends_pushes, "take no more pushes");
+  branch.on_run(run(&settings_call::name_branch));
 }
 
 } // namespace agora::compose

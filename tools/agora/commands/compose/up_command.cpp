@@ -42,6 +42,7 @@ void add_commit(ProjectRequest& request, const model& source,
                 const project_flags& flags) {
   const auto& given = flags.release;
   request.set_message(valid_utf8(given.message));
+  request.mutable_history()->Add(given.history.begin(), given.history.end());
   if (given.commit)
     request.set_commit(valid_utf8(*given.commit));
   if (given.commit || !given.images_from.empty() || !flags.upload.empty()

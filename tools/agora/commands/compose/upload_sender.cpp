@@ -7,6 +7,7 @@
 #include "runtime/process/unique_fd.hpp"
 #include "runtime/security/client_credentials.hpp"
 #include "tools/agora/commands/compose/compose_commands.hpp"
+#include "tools/agora/commands/compose/push_sender.hpp"
 
 #include "agora/planning/uploads.pb.h"
 
@@ -63,7 +64,8 @@ status send_wish(const planning::ProjectUpload& wish,
     return remove_project(tool, app, wish.project(), wish.request());
   auto flags = flags_of_upload(wish);
   flags.upload = directory / uploads::files;
-  return bring_up(tool, app, flags);
+  return wish.has_push() ? send_push(tool, app, flags, wish.push())
+                         : bring_up(tool, app, flags);
 }
 
 } // namespace

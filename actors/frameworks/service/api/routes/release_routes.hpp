@@ -17,6 +17,7 @@ http_response forget_project(api_call& call);
 http_response get_variables(api_call& call);
 http_response set_variables(api_call& call);
 http_response set_shares(api_call& call);
+http_response set_branch(api_call& call);
 http_response get_source(api_call& call);
 http_response set_source(api_call& call);
 http_response announce_upload(api_call& call);

@@ -50,6 +50,8 @@ http_response get_variables(api_call& call) {
     shares.emplace_back(name, to_json_array(split_words(projects)));
   if (!shares.empty())
     answer.set("shares", std::move(shares));
+  if (stored.has_branch())
+    answer.set("branch", stored.branch());
   return json_response(answer);
 }
 
@@ -108,6 +110,24 @@ http_response set_shares(api_call& call) {
   return save_settings(call, std::move(record));
 }
 
+http_response set_branch(api_call& call) {
+  const auto body = json_object_in(call);
+  if (body.members().size() != 1 || !body["branch"].is<std::string>())
+    return message_response(400, "Send a JSON object with the text branch");
+  const auto& name = body["branch"].text();
+  call.found.require(name.size() <= setting_name_bytes && is_utf8(name)
+                       && printable(name) == name
+                       && name.find_first_of(" \t\n~^:?*[\\")
+                            == std::string::npos
+                       && !name.starts_with("refs/"),
+                     "/branch", "must be a branch's name, such as main");
+  auto record = call.view.variables.of(call.id());
+  record.set_branch(name);
+  if (name.empty())
+    record.clear_branch();
+  return save_settings(call, std::move(record));
+}
+
 http_response get_source(api_call& call) {
   const auto* release
     = latest_release(call.view.releases.table().of(call.id()));
@@ -135,8 +155,19 @@ http_response set_source(api_call& call) {
     return message_response(400, "Send a JSON object with release and source");
   if (body["release"].number() != release->number())
     return message_response(409, "That is not the latest release");
+  if (call.dry_run())
+    return json_response(json_object{});
+  // A command that has found nothing to change, such as a revert, must still
+  // win over an earlier one that is building.
+  if (auto age = std::min(body["ageSeconds"].number(), 86'400.0); age > 0) {
+    auto confirmed = *release;
+    confirmed.set_asked_at(std::max(
+      release->asked_at(), call.now() - static_cast<timestamp>(age * 1000)));
+    call.commands.releases().amend(std::move(confirmed));
+    release = latest_release(call.view.releases.table().of(call.id()));
+  }
   auto source = to_json(body["source"]);
-  if (source == release->source() || call.dry_run())
+  if (source == release->source())
     return json_response(json_object{});
   // A later release would use them with the rights of this one's author.
   if (project_of(call) && !agora::project_of(caller_of(*release)))
