@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 constexpr double filling_seconds = 86'400;
 /// Members have two minutes to stop.
 constexpr double moving_seconds = 300;
+constexpr double sighting_seconds = 20;
 constexpr double starting_seconds = 180;
 constexpr double returning_seconds = 900;
 constexpr size_t earlier_limit = 20;
@@ -172,6 +173,11 @@ void replacement::take_step(database_handler& old, database_handler& next) {
   for (const auto* members : {&old, &next})
     if (!members->db.moves_from.empty() && members->app().is == verdict::failed)
       return give_up(members->app().message);
+  // A new operator has yet to learn which members are available.
+  if (waited < sighting_seconds
+      && ((step == "checking" && !next.primary())
+          || (step == "flushing" && !old.primary())))
+    return;
   if (step == "preparing") {
     prepare(next);
   } else if (step == "flushing" && !is_running_) {

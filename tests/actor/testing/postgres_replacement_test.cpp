@@ -124,6 +124,17 @@ TEST_F(PostgresReplacementTest, ANewOperatorGoesOnFromEachStep) {
   EXPECT_EQ(serving(), second);
 }
 
+TEST_F(PostgresReplacementTest, TheCheckAwaitsAPrimaryThatIsBrieflyAway) {
+  begin("import");
+  await_step("loading");
+  // Without play(), no member renews its lock.
+  cluster.run_for(std::chrono::seconds{30});
+  api.request("POST", "/loaded/shop/db",
+              to_json(json_object{{"scope", second}}));
+  await_step("done");
+  EXPECT_EQ(serving(), second);
+}
+
 TEST_F(PostgresReplacementTest, ACancellationAtAnyTimeLosesNoWrite) {
   // Each round cancels a little later, until that is refused.
   for (int delay = 0;; ++delay) {
