@@ -24,13 +24,12 @@ struct push_target {
   const planning::GitPush& push;
   release_client releases{scheduler, group_of(name)};
 
-  /// Refuses all but the production branch, and the first push of a new
-  /// project.
+  /// Admits the production branch, and any branch for a new project.
   status check_branch(const std::string& production,
                       const json_array& released) const {
     if (push.commit().empty())
       return fail(errc::conflict,
-                  "the production branch cannot be deleted; `agora project "
+                  "branches cannot be deleted here; `agora project "
                   "remove` removes a project");
     if (push.branch() == production)
       return {};
@@ -50,24 +49,24 @@ struct push_target {
     return {};
   }
 
-  /// Of a project without releases. A mistaken push that makes none must not
-  /// choose its branch.
-  status release_first(bool has_branch,
-                       const std::function<status()>& release) {
-    if (!has_branch) {
-      if (auto failed = releases.set_branch(push.branch()))
-        return failed;
-      std::fprintf(stderr, "%s is the production branch of %s\n",
-                   printable(push.branch()).c_str(), name.c_str());
-    }
+  /// Makes the pushed branch the production branch, unless no release results:
+  /// a mistaken push must not choose it.
+  status release_first(const std::function<status()>& release) {
+    if (auto failed = releases.set_branch(push.branch()))
+      return failed;
+    std::fprintf(stderr, "%s is the production branch of %s\n",
+                 printable(push.branch()).c_str(), name.c_str());
     auto failed = release();
-    // An overlapping push may have failed, and have taken the branch back.
     if (!failed)
-      static_cast<void>(releases.set_branch(push.branch()));
-    else if (auto all = releases.list();
-             !has_branch && all && (*all)["releases"].items().empty())
-      static_cast<void>(releases.set_branch(""));
-    return failed;
+      return {};
+    auto all = releases.list();
+    auto stuck = !all                                 ? all.error()
+                 : (*all)["releases"].items().empty() ? releases.set_branch("")
+                                                      : status{};
+    return stuck ? fail(code_of(failed),
+                        text_of(failed) + "; it stays the production branch: "
+                          + text_of(stuck))
+                 : failed;
   }
 };
 
@@ -106,8 +105,7 @@ status send_push(const tool_settings& tool, const app_settings& app,
   auto release = [&] {
     return bring_up(tool, app, flags);
   };
-  return released.empty() ? project.release_first(!production.empty(), release)
-                          : release();
+  return production.empty() ? project.release_first(release) : release();
 }
 
 } // namespace agora::compose
